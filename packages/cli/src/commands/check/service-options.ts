@@ -28,6 +28,8 @@ const serviceOnlyOptions = [
 const defaultRate = 200;
 /** A probe may render a whole page, and only has to notice an outage. */
 const defaultProbeRate = 20;
+/** The rate for the few seconds in which a check counts failed probes, unless the user has set one. */
+const probeBurstRate = 150;
 
 /** Throws UsageError if a check of etcd has an option that needs `--client`. */
 export function rejectServiceOptions(flags: CheckFlags): void {
@@ -64,6 +66,8 @@ export function readServiceParams(
     runsAllSituations: flags.time === undefined,
     clients,
     rate,
+    burstRate:
+      flags.probe !== undefined && requestedRate === undefined ? probeBurstRate : undefined,
     faults:
       faults === 'none'
         ? []
@@ -84,7 +88,7 @@ function readTimeLimit(option: string, text: string | undefined): number | undef
 
 /** Omits the options that choose the faults or the cluster. */
 export function formatServiceOptions(
-  { workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceParams,
+  { workload, seed, clients, rate, burstRate, recoveryMs, requestTimeoutMs }: ServiceParams,
   unit: string | undefined,
   { client, probe = [], recoveryCommand }: Pick<CheckFlags, 'client' | 'probe' | 'recoveryCommand'>,
 ): readonly string[] {
@@ -94,7 +98,8 @@ export function formatServiceOptions(
       : [`--client ${shellQuote(client)}`]),
     ...(unit === undefined ? [] : [`--unit ${shellQuote(unit)}`]),
     ...(client === undefined ? [] : [`--workload ${workload}`]),
-    `--seed ${seed} --clients ${clients} --rate ${rate}`,
+    `--seed ${seed} --clients ${clients}`,
+    ...(burstRate === undefined ? [`--rate ${rate}`] : []),
     ...(recoveryCommand === undefined ? [] : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
     ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
     ...(requestTimeoutMs === undefined ? [] : [`--request-timeout ${requestTimeoutMs}ms`]),

@@ -6,7 +6,6 @@ import {
   listGroups,
   listNodes,
   listWatchedUnits,
-  runProbeCheck,
   runServiceCheck,
   startClientTrial,
 } from '@corral/check/service';
@@ -50,7 +49,6 @@ export async function createServiceTarget(
   const logs = openProgramLogs(dir, redactor);
   const client = { command: flags.client ?? '', cwd, environment, log: logs.client };
   const trial = hasClient ? await startClientTrial(client, signal) : undefined;
-  const runCheck = hasClient ? runServiceCheck : runProbeCheck;
   const closeTrial = async (): Promise<void> => trial?.[Symbol.asyncDispose]();
   const host = await openHost().catch(rethrowAfter(closeTrial));
   const close = async (): Promise<void> => {
@@ -83,8 +81,8 @@ export async function createServiceTarget(
   const replayOptions = [...formatServiceOptions(params, units, flags), ...host.arguments];
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...toServiceOutcome(run, { ...params, unit: service.layout.unit }),
-    // A shorter wait would run the recovery command for a service that is only slow.
-    ...(recover && { shortRecoveryMs: undefined }),
+    // With a recovery command, only the wait for late writes gets shorter.
+    ...(recover && run.anomalies[0] !== 'lost' && { shortRecoveryMs: undefined }),
     clusterFile: host.clusterFile,
     composeProfiles: environment['COMPOSE_PROFILES'],
     replayCommand: ['corral check run', ...replayOptions].join(' '),
@@ -96,7 +94,7 @@ export async function createServiceTarget(
       if (hasClient) requireAddresses(service, host);
       if (host.cluster.plan.compose !== undefined) announce(describeTargets(service, hasClient));
       announce(`seed ${params.seed}`);
-      const run = await runCheck(service, options)
+      const run = await runServiceCheck(service, options)
         .finally(logs.flush)
         .catch(async (error: unknown) => {
           progress.close();
@@ -122,7 +120,7 @@ export async function createServiceTarget(
           signal: rerunSignal,
         };
         const emptyService = await openService(host.cluster, { ...rerunOptions, unit: units });
-        return toOutcome(await runCheck(emptyService, rerunOptions).finally(logs.flush));
+        return toOutcome(await runServiceCheck(emptyService, rerunOptions).finally(logs.flush));
       }),
     writeLogs,
     close,

@@ -9,7 +9,7 @@ import { toFaultSpecs } from './layout.js';
 import { describeScheduledFault, isInstant } from './schedule.js';
 import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
 import type { NodeControl, Target } from './target.js';
-import { isAcknowledgedWrite, listEndedSince, listSentSince } from './traffic.js';
+import { isProgress, listEndedSince, listSentSince, nameRequests } from './traffic.js';
 import { eventually, hold } from './waits.js';
 
 /** The limit of each wait for an effect. It outlasts a lease of 30 s and the failover that follows, as with Patroni. */
@@ -115,16 +115,12 @@ export class RoundExecution {
     const { when, until, healAtMs: _healAtMs, ...plain } = fault;
     const { control, clients } = this.#context;
     const names = fault.nodes.join(' ');
+    const noun = nameRequests(clients);
     let since = systemClock.now();
-    const countWrites = (): number =>
-      listSentSince(clients, since).filter(isAcknowledgedWrite).length;
+    const countWrites = (): number => listSentSince(clients, since).filter(isProgress).length;
     if (
       when === 'writing' &&
-      !(await this.#expect(
-        () => countWrites() > 0,
-        'an acknowledged write',
-        'no write was acknowledged',
-      ))
+      !(await this.#expect(() => countWrites() > 0, `a successful ${noun}`, `no ${noun} succeeded`))
     ) {
       this.miss &&= { ...this.miss, kinds: [fault.kind] };
       return;
@@ -144,7 +140,7 @@ export class RoundExecution {
     since = systemClock.now();
     if (when === 'writing' && !this.#hitWrites(requestedAt))
       this.miss = {
-        reason: 'the writes had stalled before the fault took effect',
+        reason: `the ${noun}s had stalled before the fault took effect`,
         isRepeatable: true,
       };
     const { group } = this.#round;
@@ -162,8 +158,8 @@ export class RoundExecution {
     if (until === 'behind')
       await this.#expect(
         () => countWrites() >= missedWritesMin,
-        `writes without ${names}`,
-        `writes did not continue without ${names}`,
+        `${noun}s without ${names}`,
+        `${noun}s did not continue without ${names}`,
         explainFutility,
       );
   }
@@ -180,7 +176,7 @@ export class RoundExecution {
     const { clients } = this.#context;
     const mark = clients[0]?.history.marks.findLast(({ kind }) => kind === 'fault');
     const faultAt = Math.max(requestedAt, mark?.at ?? 0);
-    return listEndedSince(clients, faultAt - writeGapMsMax).some(isAcknowledgedWrite);
+    return listEndedSince(clients, faultAt - writeGapMsMax).some(isProgress);
   }
 
   async #healEarly(index: number): Promise<void> {

@@ -12,7 +12,7 @@ import { RoundExecution, writeGapMsMax } from './round.js';
 import { describeRounds, describeSituation } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
-import { isAcknowledgedWrite, listEndedSince } from './traffic.js';
+import { isProgress, listEndedSince, nameRequests } from './traffic.js';
 import { hold } from './waits.js';
 
 /** An asynchronous source can choose each round by the outcome of the previous ones. */
@@ -244,14 +244,15 @@ class Runner {
     const target = this.#target;
     const { layout, clients } = target;
     const isCanceled = (): boolean => this.#isOver() || signal?.aborted === true;
-    if (!isCanceled()) await hold(plan.restMs, signal);
+    if (!isCanceled())
+      await Promise.all([hold(plan.restMs, signal), target.confirmRecovery?.(plan)]);
     if (isCanceled()) return;
     const situation = describeSituation(plan);
     const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
     const primaryName = layout.unit === undefined ? 'leader' : 'primary';
     const step = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
-    if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite)) {
-      step.update('waiting for writes to resume');
+    if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isProgress)) {
+      step.update(`waiting for ${nameRequests(clients)}s to resume`);
       await target.waitUntilReady(
         describeRounds(this.#records.slice(-1).map(({ injected }) => injected)),
       );

@@ -66,6 +66,8 @@ export interface Target {
   findPrimaries(replicas: readonly string[]): Promise<readonly string[]>;
   /** Rejects with `ClusterError` E_TIMEOUT if the target does not recover from the round that `after` describes. */
   waitUntilReady(after: string): Promise<unknown>;
+  /** Called before each round. Rejects like `waitUntilReady` if the recovery from the previous one has not lasted. */
+  confirmRecovery?(next: Round): Promise<void>;
   /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */
   hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean>;
 }

@@ -14,8 +14,9 @@ export { defaultServiceFaults, serviceFaultKinds } from '../service/fault-kinds.
 export type { ServiceLayout } from '../service/project.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
-export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
-export { describeSlowness } from '../service/slow-service.js';
+export type { ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
+export type { CheckedService } from '../service/workload-source.js';
+export { describeSlowness, measureCpuShare } from '../service/slow-service.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
 export {
@@ -30,6 +31,6 @@ export { ServiceDownError } from '../service/unit-watch.js';
 export { summarizeError } from '../service/error-summary.js';
 export { formatProbe, parseProbe } from '../service/http-probe.js';
 export type { HttpProbe } from '../service/http-probe.js';
-export { runProbeCheck, toUnknownHostError } from '../service/probe-check.js';
+export { toUnknownHostError } from '../service/probe-source.js';
 export { RecoveryError, describeGaps } from '../report/facts.js';
 export type { Gap, Note } from '../report/facts.js';

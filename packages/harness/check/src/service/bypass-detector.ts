@@ -2,7 +2,7 @@
 // A node counts as down only from the end of a crash's injection to the start of its healing.
 import { pluralize, systemClock } from '@corral/kit';
 import type { FaultInjector } from '../engine/target.js';
-import { isAcknowledgedWrite, listEndedSince, listSentSince } from '../engine/traffic.js';
+import { isProgress, listEndedSince, listSentSince, nameRequests } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 import type { FaultRecord } from '../faults.js';
 import { listStoppedNodes } from './stopped-nodes.js';
@@ -40,8 +40,9 @@ export class BypassDetector implements FaultInjector {
   /** Describes the writes that bypassed the service, if there were any. */
   get finding(): string | undefined {
     if (this.#bypassingWrites === 0) return undefined;
+    const noun = nameRequests(this.#clients);
     return (
-      `${pluralize(this.#bypassingWrites, 'write was', 'writes were')} sent and acknowledged while every node with one of ` +
+      `${pluralize(this.#bypassingWrites, `${noun} was`, `${noun}s were`)} sent and acknowledged while every node with one of ` +
       `your units (${this.#nodes.join(' ')}) was down, so the client reaches something else, or buffers its writes`
     );
   }
@@ -75,7 +76,7 @@ export class BypassDetector implements FaultInjector {
     const to = Math.min(systemClock.now(), ...downtimes.map((downtime) => downtime.to));
     this.#outages.push({ from, to });
     this.#bypassingWrites += listSentSince(this.#clients, from)
-      .filter(isAcknowledgedWrite)
+      .filter(isProgress)
       .filter(({ invokedAt, returnedAt = Infinity }) => invokedAt > from && returnedAt < to).length;
   }
 }

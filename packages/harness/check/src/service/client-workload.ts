@@ -1,5 +1,14 @@
 // Translates between a workload's calls and the requests of the user's client program.
-import { ContractError, NoEffectError, parseIds, retryCall } from '../workload/service-calls.js';
+import { ClusterError } from '@corral/kit';
+import { eventually } from '../engine/waits.js';
+import type { Gap } from '../report/facts.js';
+import {
+  ContractError,
+  NoEffectError,
+  callService,
+  parseIds,
+  retryCall,
+} from '../workload/service-calls.js';
 import type { CallContext } from '../workload/service-calls.js';
 import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
 import type { ClientPool } from './client-pool.js';
@@ -14,7 +23,7 @@ export type ClientWorkload = {
   readonly calls: SetWorkloadOptions | RegisterWorkloadOptions;
   /** Whether the service still has data from an earlier run. The calls leave that data out. */
   readonly hasOldData: boolean;
-  readonly notCovered: readonly string[];
+  readonly gaps: readonly Gap[];
   /** Set if the client has declared that its service has no primary. */
   readonly hasNoPrimary?: boolean;
   /** Reads the set until that succeeds. Absent unless the read is repeatable. Throws like `prepareWorkload`. */
@@ -25,7 +34,9 @@ type PrepareOptions = {
   readonly workload: ServiceWorkloadName;
   readonly nodes: readonly string[];
   /** Set if the client may ignore its node, so that an error must not name it. */
-  readonly isProject?: boolean;
+  readonly mayIgnoreNode?: boolean;
+  /** Set if `nodes` may turn out not to be replicas. */
+  readonly areReplicasGuessed?: boolean;
   readonly seed: number;
   /** The limit for each of the first requests, including its retries. */
   readonly withinMs: number;
@@ -35,6 +46,13 @@ type PrepareOptions = {
 
 type Pool = Pick<ClientPool, 'send'>;
 type Request = { readonly op: string; readonly [field: string]: unknown };
+
+/** A write, and the read that has to return it. */
+type Marker = {
+  readonly write: Request;
+  readonly read: Request;
+  readonly isVisible: (result: unknown) => boolean;
+};
 
 export const copiesGap = "each node's copy";
 
@@ -94,6 +112,16 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
   const where = supportByNode.includes(true) ? ` on ${lacking.join(' ')}` : '';
   const readWith = (op: string) => async (context: CallContext) =>
     parseIds(await call(pool, { op }, context)).filter((id) => !oldIds.has(id));
+  const hasOldData = oldIds.size > 0;
+  for (const op of readsCopies ? ['read', 'read-copy'] : ['read'])
+    await requireReplicas(pool, options, () => {
+      // The IDs of a workload start at 1,000. These ones count as old data.
+      let value = 1;
+      while (oldIds.has(String(value))) value += 1;
+      oldIds.add(String(value));
+      const isVisible = (ids: unknown): boolean => parseIds(ids).includes(String(value));
+      return { write: { op: 'add', value }, read: { op }, isVisible };
+    });
   const calls: SetWorkloadOptions = {
     add: async (value, context) => {
       if (oldIds.has(String(value))) throw new NoEffectError('an earlier run has added this ID');
@@ -104,8 +132,10 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
   };
   return {
     calls,
-    hasOldData: oldIds.size > 0,
-    notCovered: readsCopies ? [] : [`${copiesGap} (the client has no read-copy${where})`],
+    hasOldData,
+    gaps: readsCopies
+      ? []
+      : [{ kind: 'limit', subject: copiesGap, reason: `the client has no read-copy${where}` }],
   };
 }
 
@@ -118,6 +148,16 @@ async function prepareRegister(pool: Pool, options: PrepareOptions): Promise<Cli
     { op: 'cas', key: markerKey, expected: 1, value: 2 },
     options,
   );
+  let lastValue = 2;
+  await requireReplicas(pool, options, () => {
+    const value = (lastValue += 1);
+    const isVisible = (result: unknown): boolean => String(result) === String(value);
+    return {
+      write: { op: 'write', key: markerKey, value },
+      read: { op: 'read', key: markerKey },
+      isVisible,
+    };
+  });
   const calls: RegisterWorkloadOptions = {
     seed: options.seed,
     read: (key, context) => call(pool, { op: 'read', key }, context) as Promise<number | null>,
@@ -132,8 +172,40 @@ async function prepareRegister(pool: Pool, options: PrepareOptions): Promise<Cli
   return {
     calls,
     hasOldData: marker !== null,
-    notCovered: canSwap ? [] : ['compare-and-swap (the client has no cas)'],
+    gaps: canSwap
+      ? []
+      : [{ kind: 'limit', subject: 'compare-and-swap', reason: 'the client has no cas' }],
   };
+}
+
+/**
+ * Throws if one of the guessed replicas never returns a write that another has acknowledged. Each write would
+ * otherwise look lost. A node that rejects the requests may be a replica, and causes no such finding.
+ */
+async function requireReplicas(
+  pool: Pool,
+  { nodes, areReplicasGuessed = false, timeoutMs, withinMs, signal }: PrepareOptions,
+  createMarker: () => Marker,
+): Promise<void> {
+  const send = (request: Request, node: string) =>
+    callService((context) => call(pool, request, context), timeoutMs, signal, node);
+  for (const reader of areReplicasGuessed ? nodes : []) {
+    for (const writer of nodes.filter((node) => node !== reader)) {
+      const { write, read, isVisible } = createMarker();
+      if ((await send(write, writer)).kind !== 'ok') continue;
+      const isSettled = async (): Promise<boolean> => {
+        const result = await send(read, reader);
+        return result.kind !== 'ok' || isVisible(result.value);
+      };
+      if (await eventually(isSettled, withinMs, signal)) break;
+      signal?.throwIfAborted();
+      throw new ClusterError(
+        'E_FAILED',
+        `cannot start the check: ${writer} and ${reader} run the same program, but seem not to be replicas: "${read.op}" on ${reader} does not return a write via ${writer}`,
+        { remedies: ['name the replicas that the client uses with --unit'] },
+      );
+    }
+  }
 }
 
 async function call(pool: Pool, request: Request, context: CallContext): Promise<unknown> {
@@ -171,7 +243,7 @@ function retryFirst<T>(
   attempt: (context: CallContext) => Promise<T>,
   options: PrepareOptions,
 ): Promise<T> {
-  const isNodeKnown = options.isProject !== true || op === 'read-copy';
+  const isNodeKnown = options.mayIgnoreNode !== true || op === 'read-copy';
   const what = `the client's first "${op}"${isNodeKnown ? ` on ${options.nodes.join(' or ')}` : ''}`;
   return retryCall(attempt, {
     ...options,

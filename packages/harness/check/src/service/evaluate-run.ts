@@ -86,11 +86,8 @@ export function withoutNodes(history: History): History {
   };
 }
 
-/** `recoveryMs` is the wait that the run has used, which is shorter than the full one in some reruns. */
-export function explainAnomaly(
-  run: FaultRun & Evaluation,
-  { recoveryMs, fullRecoveryMs }: { readonly recoveryMs: number; readonly fullRecoveryMs: number },
-): AnomalyDetails {
+/** `recoveryMs` is the full recovery time, which some reruns do not use. */
+export function explainAnomaly(run: FaultRun & Evaluation, recoveryMs: number): AnomalyDetails {
   const { hasAnomaly, runError, history } = run;
   const isProject = run.project !== undefined;
   const isEachRoundVerified = isProject
@@ -101,9 +98,10 @@ export function explainAnomaly(
     anomalyAt: hasAnomaly && isEachRoundVerified ? undefined : run.anomalyAt,
     isLastRoundSuspected:
       isProject && isEachRoundVerified && (hasAnomaly || runError !== undefined),
-    lateWriteMs: isProject ? recoveryMs : hasAnomaly ? confirmationMs : finalConfirmationMs,
+    lateWriteMs: run.lateWriteMs ?? (hasAnomaly ? confirmationMs : finalConfirmationMs),
     stalledWrites: countStalledWrites(run, run.healedAt),
-    shortRecoveryMs: isProject ? findShortRecoveryMs(run, fullRecoveryMs) : undefined,
+    shortRecoveryMs:
+      run.lateWriteMs === undefined ? undefined : findShortRecoveryMs(run, recoveryMs),
   };
 }
 
@@ -126,7 +124,8 @@ function findShortRecoveryMs(
     runError,
     periods,
     project,
-  }: Evaluation & Pick<FaultRun, 'runError' | 'periods' | 'project'>,
+    lateWriteMs,
+  }: Evaluation & Pick<FaultRun, 'runError' | 'periods' | 'project' | 'lateWriteMs'>,
   recoveryMs: number,
 ): number | undefined {
   const hasWaited =
@@ -140,7 +139,8 @@ function findShortRecoveryMs(
     shortRecoveryMsMin,
     2_000 * Math.ceil(Math.max(0, ...recoveries) / 1_000),
   );
-  return hasWaited && shortMs <= recoveryMs / 2 ? shortMs : undefined;
+  const fullMs = (anomalies[0] === 'lost' ? lateWriteMs : undefined) ?? recoveryMs;
+  return hasWaited && shortMs <= fullMs / 2 ? shortMs : undefined;
 }
 
 /** A fault can lose writes from long before it, but none from after it, so the last lost write is the nearest. */

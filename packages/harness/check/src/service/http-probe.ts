@@ -10,6 +10,21 @@ export type HttpProbe = {
   readonly port: number;
 };
 
+/** One probe on one replica. */
+export type ProbeEndpoint = {
+  readonly probe: HttpProbe;
+  readonly node: string;
+  /** The published `address:port`. */
+  readonly address: string;
+  readonly hostHeader: string;
+};
+
+export type ProbeResponse = {
+  readonly status: number;
+  /** Set for a status from 300 to 399. It has no host or query, which often differ between requests. */
+  readonly redirectPath?: string;
+};
+
 /** A response with a status of 400 or more. */
 export class StatusError extends Error {
   readonly status: number;
@@ -49,27 +64,36 @@ export function formatProbe({ url }: HttpProbe): string {
  * Resolves once a response with a status below 400 has been received in full. Each request has a connection of its own,
  * so that no fault is hidden or prolonged by an old one. It follows no redirect, which could leave the cluster.
  */
-export function sendProbe(probe: HttpProbe, address: string, signal: AbortSignal): Promise<void> {
+export function sendProbe(
+  { probe, address, hostHeader }: ProbeEndpoint,
+  signal: AbortSignal,
+): Promise<ProbeResponse> {
   const { url } = probe;
   const [hostname, port] = address.split(':');
   return new Promise((resolve, reject) => {
     const prefix = `GET ${formatProbe(probe)}`;
     const fail = (error: unknown): void => reject(new Error(`${prefix}: ${errorMessage(error)}`));
-    const options = { hostname, port, headers: { host: url.host }, agent: false, signal };
+    const options = { hostname, port, headers: { host: hostHeader }, agent: false, signal };
     const outgoing = request(url, options, (response) => {
-      const { statusCode = 0 } = response;
+      const { statusCode: status = 0, headers } = response;
       let body = '';
       response.setEncoding('utf8').on('error', fail);
       response.on('data', (text: string) => {
         if (body.length < 10 * quotedLengthMax) body += text;
       });
       response.on('end', () => {
-        if (statusCode < 400) resolve();
-        else reject(new StatusError(statusCode, `${prefix}: status ${statusCode}${quote(body)}`));
+        if (status < 300) resolve({ status });
+        else if (status < 400) resolve({ status, redirectPath: toPath(headers.location, url) });
+        else reject(new StatusError(status, `${prefix}: status ${status}${quote(body)}`));
       });
     });
     outgoing.on('error', fail).end();
   });
+}
+
+function toPath(location: string | undefined, base: URL): string {
+  const isValid = location !== undefined && URL.canParse(location, base.href);
+  return isValid ? new URL(location, base).pathname : '';
 }
 
 function quote(body: string): string {

@@ -2,7 +2,7 @@
 // guess would end the fault before the failover that loses writes, so every doubtful pattern counts as no takeover.
 import type { Operation } from '@corral/history-checker';
 import type { Isolation } from '../engine/target.js';
-import { listEndedSince } from '../engine/traffic.js';
+import { isWork, listEndedSince } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 
 /** The writes in this time before the fault show which nodes reject writes anyway. */
@@ -20,7 +20,7 @@ const lagMsMax = 1_000;
 export function haveWritesMoved(clients: Clients, { nodes, since, areDown }: Isolation): boolean {
   // A compare-and-swap may never have worked.
   const recentWrites = listEndedSince(clients, since - baselineMs).filter(
-    ({ action }) => action.kind !== 'get' && action.kind !== 'compareAndSwap',
+    (request) => isWork(request) && request.action.kind !== 'compareAndSwap',
   );
   // Without `nodes`, a workload does not record where its writes go.
   if (!areDown && !recentWrites.some(({ node = '' }) => nodes.includes(node))) return false;

@@ -2,14 +2,21 @@
 // node is learned before the first fault: a replica may reject every write, or even let it time out.
 import { systemClock } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
-import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import {
+  hasSucceeded,
+  isAcknowledgedWrite,
+  isProgress,
+  listSentSince,
+  nameRequests,
+} from '../engine/traffic.js';
 import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { waitForNode } from './overtime.js';
 
-export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe>;
+export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> &
+  Partial<Pick<ServiceWorkload, 'isHalted'>> & { readonly failures?: readonly string[] };
 
 /** How long the nodes get to respond before the first fault. */
 const firstResponseMs = 10_000;
@@ -70,7 +77,7 @@ export class NodeReadiness {
       (request) => request.node === node,
     );
     if (this.needsWrites)
-      return requests.some(isAcknowledgedWrite) ? undefined : 'it no longer acknowledges writes';
+      return requests.some(isProgress) ? undefined : `its ${nameRequests(this.#workloads)}s fail`;
     if (requests.some(hasSucceeded)) return undefined;
     const copy = readsCopy ? await this.readCopy(node, signal) : undefined;
     if (typeof copy === 'string') return `its copy cannot be read (${copy})`;

@@ -1,7 +1,7 @@
 // Extends a wait for the service until its clients have had a fair chance. A low rate, a long request timeout or
 // the slow start of a client can use up any time limit, so only failed requests count against the service.
 import { hasErrorCode, systemClock } from '@corral/kit';
-import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
@@ -36,9 +36,7 @@ export async function waitForWrites(
     if (!hasErrorCode(error, 'E_TIMEOUT') || clients === undefined) throw error;
     const deadline = systemClock.now();
     for (;;) {
-      const writes = workload.history.operations
-        .slice(operationsBefore)
-        .filter(isAcknowledgedWrite);
+      const writes = workload.history.operations.slice(operationsBefore).filter(isProgress);
       if (writes.length >= count) return;
       // A halted workload rejects with the reason for the halt.
       if (workload.isHalted === true) return workload.progress(count, 0, signal);

@@ -17,9 +17,9 @@ export type UnitFailure = {
 
 type MonitorOptions = {
   readonly findUnitFailure: () => Promise<UnitFailure | undefined>;
-  readonly clientErrors: ClientErrors;
+  readonly clientErrors: Pick<ClientErrors, 'listRepeated'> | undefined;
   /** Set if the client may ignore its node, so that a notice must not name it. */
-  readonly isProject?: boolean;
+  readonly mayIgnoreNode?: boolean;
   readonly onNotice: ((text: string) => void) | undefined;
 };
 
@@ -53,12 +53,12 @@ export class ProblemMonitor {
 
   /** Treats the client's current errors as normal, like the rejections of a replica. */
   ignoreCurrentErrors(): void {
-    for (const error of this.#options.clientErrors.listRepeated(-Infinity))
+    for (const error of this.#options.clientErrors?.listRepeated(-Infinity) ?? [])
       this.#ignored.add(toPattern(error));
   }
 
   #watch(intervalMs: number, onGivenUp?: (error: ClusterError) => void): Disposable {
-    const { findUnitFailure, clientErrors, isProject, onNotice } = this.#options;
+    const { findUnitFailure, clientErrors, mayIgnoreNode, onNotice } = this.#options;
     const stopped = new AbortController();
     const { signal } = stopped;
     const startedAt = systemClock.now();
@@ -67,7 +67,7 @@ export class ProblemMonitor {
       for (;;) {
         const since = systemClock.now();
         await systemClock.sleep(intervalMs, { signal });
-        const errors = clientErrors.listRepeated(since);
+        const errors = clientErrors?.listRepeated(since) ?? [];
         for (const error of errors) {
           const pattern = toPattern(error);
           if (clientNotices === clientNoticesMax || !this.#claimNotice(pattern, startedAt))
@@ -76,7 +76,7 @@ export class ProblemMonitor {
           const nodes = errors
             .filter((other) => toPattern(other) === pattern)
             .map(({ node }) => node);
-          const place = isProject === true ? '' : ` on ${nodes.toSorted().join(' ')}`;
+          const place = mayIgnoreNode === true ? '' : ` on ${nodes.toSorted().join(' ')}`;
           const text = `the client's "${error.op}" keeps failing${place}: ${error.text}`;
           onNotice?.(escapeControls(text));
         }

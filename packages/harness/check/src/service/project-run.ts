@@ -50,7 +50,7 @@ export class ProjectRun implements AsyncDisposable {
     options: GeneratorOptions,
     { writers, primaries }: Baseline,
   ) {
-    const { layout } = service;
+    const { layout } = target;
     this.#service = service;
     this.#target = target;
     this.#sampler = new ReadSampler(target.clients);
@@ -74,7 +74,7 @@ export class ProjectRun implements AsyncDisposable {
     const { injected, periods, hasAnomaly, runError } = run;
     const { clients, exits } = this.#target;
     const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
-    const layout = withoutJobs(this.#service.layout, jobNodes);
+    const layout = withoutJobs(this.#target.layout, jobNodes);
     const failure = describeFailure(hasAnomaly, runError);
     const rows = listFaultRows(run, layout, {
       operations: clients
@@ -106,7 +106,7 @@ export class ProjectRun implements AsyncDisposable {
           toUntestedRow(service.name, 'any', explainUntouched(service)),
         ),
       ],
-      jobs: this.#service.layout.services.filter(({ nodes }) =>
+      jobs: this.#target.layout.services.filter(({ nodes }) =>
         nodes.every((node) => jobNodes.includes(node)),
       ),
       lateJobs: this.#service.listLateJobs?.() ?? [],
@@ -137,7 +137,7 @@ export class ProjectRun implements AsyncDisposable {
     const { samples } = this.#sampler;
     const requests = listSentSince(this.#target.clients, time);
     return (
-      this.#service.layout.isProbed !== true &&
+      this.#target.layout.isProbed !== true &&
       requests.every(
         (request) =>
           hasSucceeded(request) && (request.returnedAt ?? Infinity) - request.invokedAt < queuedMs,

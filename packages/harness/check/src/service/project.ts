@@ -41,6 +41,22 @@ export function hasSeveralServices({ services }: Pick<ServiceLayout, 'services'>
   return !areReplicas && listFamilies(services).length > 1;
 }
 
+/** Whether the project has more than the group that the clients use. A request may then go anywhere, or wait in a queue. */
+export function hasOtherServices({ services, clientNodes }: ServiceLayout): boolean {
+  return (
+    listGroups(services).length > 1 ||
+    listNodes(services).some((node) => !clientNodes.includes(node))
+  );
+}
+
+/** Whether the clients' nodes are taken for replicas only because they look alike. */
+export function hasGuessedReplicas({ services, clientNodes }: ServiceLayout): boolean {
+  return services.some(
+    ({ isGroupGuessed = false, nodes }) =>
+      isGroupGuessed && nodes.some((node) => clientNodes.includes(node)),
+  );
+}
+
 export function listTargetServices({ services, nodesByUnit }: ServiceLayout): readonly Service[] {
   return services.filter(({ unit }) => unit in nodesByUnit);
 }

@@ -13,18 +13,19 @@ import {
 import type { RoundPlan, RoundSource, RoundsRun } from '../engine/runner.js';
 import { describeSituation } from '../engine/schedule.js';
 import type { Schedule } from '../engine/schedule.js';
+import { describeGaps } from '../report/facts.js';
 import { listCoverageGaps } from './coverage.js';
 import { defaultServiceFaults, explainExcluded, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
+import { hasSeveralServices } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { generateRounds, listSituations } from './generate-schedule.js';
 import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
-import type { RecoveryOptions } from './manual-recovery.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { ProjectRun } from './project-run.js';
 import type { ProjectSummary } from './project-run.js';
 import { ServiceTarget } from './service-target.js';
-import type { FaultableService } from './service-target.js';
+import type { FaultableService, TargetOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
 import { listTrafficGaps } from './traffic-gaps.js';
 import type { TrafficGap } from './traffic-gaps.js';
@@ -58,7 +59,7 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
-  Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes'> &
+  Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes' | 'lateWriteMs'> &
   Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
     /** Describes the writes that were acknowledged while all of the user's nodes were down. */
     readonly bypass: string | undefined;
@@ -71,16 +72,18 @@ export type FaultRun = RoundsRun &
     readonly project: ProjectSummary | undefined;
   };
 
-export type PreparedOptions = FaultRunOptions & {
-  readonly recover?: RecoveryOptions['recover'];
-  readonly watchRecovery?: RecoveryOptions['watchRecovery'];
-  /** Runs every situation in full, even if that takes longer than `forMs`. */
-  readonly runsAllSituations?: boolean;
-  /** How long the service was left alone after its setup. That counts toward the rest before the first round. */
-  readonly idleMs?: number;
-  /** Called before the first round, with the nodes that acknowledge writes if the clients are known to use them. */
-  readonly onReady?: (writers: readonly string[] | undefined, primaries: readonly string[]) => void;
-};
+export type PreparedOptions = FaultRunOptions &
+  TargetOptions & {
+    /** Runs every situation in full, even if that takes longer than `forMs`. */
+    readonly runsAllSituations?: boolean;
+    /** How long the service was left alone after its setup. That counts toward the rest before the first round. */
+    readonly idleMs?: number;
+    /** Called before the first round, with the nodes that acknowledge writes if the clients are known to use them. */
+    readonly onReady?: (
+      writers: readonly string[] | undefined,
+      primaries: readonly string[],
+    ) => void;
+  };
 
 /** The rest before the first round. A service may accept writes before its nodes have all found each other. */
 const warmUpMs = 6_000;
@@ -93,7 +96,7 @@ export function prepareFaults(
   service: FaultableService,
   options: PreparedOptions,
 ): (workloads: readonly RunningWorkload[], hasNoPrimary?: boolean) => Promise<FaultRun> {
-  const { layout } = service;
+  const { layout = service.layout } = options;
   const { seed, forMs: timeMs, faults, corrupt: corruptFiles, schedule, signal } = options;
   const optional = corruptFiles === undefined ? [] : (['corrupt'] as const);
   for (const kind of [...(faults ?? []), ...optional]) requireAvailable(kind, layout);
@@ -106,16 +109,21 @@ export function prepareFaults(
     const target = new ServiceTarget(service, workloads, { ...options, hasNoPrimary });
     const observe = async () => {
       using _ = options.watchRecovery?.();
-      const writers = await target.observeBaseline();
+      const writers = await target.observeRoles();
       return { writers, primaries: await target.findPrimaries(layout.targets) };
     };
     const { writers, primaries } = await observe();
-    options.onReady?.(target.usesNodes ? writers : undefined, primaries);
-    await using project = target.isProject
-      ? new ProjectRun(service, target, generatorOptions, { writers, primaries })
+    const needsBaseline = (isGenerated || schedule !== undefined) && !target.isAnomalous;
+    const baselineError = needsBaseline
+      ? await target.measureBaseline().then(() => undefined, asClusterError)
       : undefined;
+    options.onReady?.(target.usesNodes ? writers : undefined, primaries);
+    await using project =
+      layout.isProbed === true || hasSeveralServices(layout)
+        ? new ProjectRun(service, target, generatorOptions, { writers, primaries })
+        : undefined;
     const planRounds = async (): Promise<RoundPlan<RoundSource>> => {
-      if (target.isAnomalous) return { first: [] };
+      if (target.isAnomalous || baselineError) return { first: [] };
       if (schedule !== undefined) return planReplay(schedule);
       if (!isGenerated) return planWithoutFaults(timeMs);
       if (project !== undefined) return project.plan.create(options.runsAllSituations === true);
@@ -123,23 +131,22 @@ export function prepareFaults(
       return planService(layout, { ...generatorOptions, primary }, options);
     };
     const run = await runRounds(target, await planRounds(), { ...options, timeMs });
-    let { runError } = run;
+    let runError = baselineError ?? run.runError;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
     if (isGenerated && Object.keys(run.faults).length === 0 && !target.isAnomalous)
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
     if (runError === undefined && !target.isAnomalous)
-      runError = await target
-        .confirmRecovery(run.periods.at(-1)?.to ?? Infinity)
-        .then(() => undefined, asClusterError);
+      runError = await target.confirmRecovery().then(() => undefined, asClusterError);
     const hasAnomaly = target.isAnomalous;
     const endReason = runError === undefined && !hasAnomaly ? tooShortReason : endedEarlyReason;
     const { finding: bypass, hasSeenOutage } = target.bypassDetector;
+    const notCovered = [...describeGaps(target.gaps)];
     if (isGenerated && !hasSeenOutage && endReason === tooShortReason)
-      target.notCovered.add(
+      notCovered.push(
         'a client that bypasses the service (no request met an outage of all nodes with your units)',
       );
     const trafficGaps = listTrafficGaps(target.clients, run.injected);
-    for (const { subject, reason } of trafficGaps) target.notCovered.add(`${subject} (${reason})`);
+    for (const { subject, reason } of trafficGaps) notCovered.push(`${subject} (${reason})`);
     await target.updateExits();
     const ending = { ...run, hasAnomaly, runError };
     const coverage = schedule === undefined ? { requested, endReason } : undefined;
@@ -163,6 +170,7 @@ export function prepareFaults(
       isRecovered: target.isRecovered,
       isAnomalyNew: target.isAnomalyNew,
       usesNodes: target.usesNodes,
+      lateWriteMs: target.lateWriteMs,
       project: summary,
       sharingServices: layout.services.flatMap(({ name, sharesVolume }) =>
         sharesVolume === true ? name : [],
@@ -174,7 +182,7 @@ export function prepareFaults(
         ...(omitted.length === 0 ? [] : [`${omitted.join(' and ')} (not among the checked units)`]),
         ...(summary?.gaps.major ?? []),
         ...run.notCovered,
-        ...target.notCovered,
+        ...notCovered,
         ...target.exits.notCovered,
         ...(summary?.gaps.minor ?? serviceGaps),
       ],

@@ -1,22 +1,20 @@
-// Runs one check of the user's service: their client program sends the requests while a schedule injects faults.
+// Runs one check of the user's application: their client program or probes send the requests while a schedule injects
+// faults.
 import type { History } from '@corral/history-checker';
-import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import { startStep } from '../engine/progress.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { hold } from '../engine/waits.js';
+import { describeGaps } from '../report/facts.js';
+import { evaluateProbes } from '../report/report.js';
 import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
-import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
-import { ClientErrors } from './client-errors.js';
-import { ClientPool } from './client-pool.js';
-import type { PublishedAddresses } from './client-pool.js';
-import type { ClientCommand } from './client-process.js';
-import type { ClientTrial } from './client-trial.js';
-import { copiesGap, prepareWorkload } from './client-workload.js';
-import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
+import { ClientSource } from './client-source.js';
+import type { ClientSourceOptions } from './client-source.js';
+import { copiesGap } from './client-workload.js';
 import {
   evaluate,
   explainAnomaly,
@@ -25,47 +23,41 @@ import {
   withoutNodes,
 } from './evaluate-run.js';
 import type { AnomalyDetails, Evaluation } from './evaluate-run.js';
-import { withRecoveryCommand } from './manual-recovery.js';
 import { waitForWrites } from './overtime.js';
+import { markIndependentServices } from './probe-dependencies.js';
+import { ProbeSource } from './probe-source.js';
+import type { ProbeSourceOptions } from './probe-source.js';
 import { ProblemMonitor } from './problem-monitor.js';
-import type { UnitFailure } from './problem-monitor.js';
-import { hasSeveralServices } from './project.js';
+import { hasOtherServices } from './project.js';
 import type { ServiceLayout } from './project.js';
+import { waitForRecovery } from './recovery-wait.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
-import type { FaultableService } from './service-target.js';
-import { addSlownessAdvice, describeSlowness } from './slow-service.js';
-
-export interface CheckedService extends FaultableService {
-  readonly addresses: PublishedAddresses;
-  /** How long the service gets to pass its setup to the kernel, before `syncDisks`. Default: 0. */
-  readonly flushMs?: number;
-  /** Each node's own IP address. */
-  readonly nodeAddresses: Readonly<Record<string, string>>;
-  /** Describes the units that have failed or are being restarted, if one of the service's is among them. */
-  findUnitFailure(): Promise<UnitFailure | undefined>;
-  /** Lists how the cluster differs from what the user described, which a report has to repeat. */
-  listWarnings?(): readonly string[];
-  /** Writes all cached data to the disks of the service's nodes. */
-  syncDisks(): Promise<unknown>;
-  workload(options: ClientWorkload['calls']): ServiceWorkload;
-}
+import { addSlownessAdvice } from './slow-service.js';
+import type {
+  CheckedService,
+  PreparedWorkload,
+  SourceOptions,
+  WorkloadSource,
+} from './workload-source.js';
 
 export type ServiceCheckOptions = PreparedOptions &
-  Required<Pick<ClientOptions, 'clients' | 'rate'>> & {
-    readonly client: ClientCommand;
-    /** Provides the first process of `client`. */
-    readonly trial?: ClientTrial;
+  Pick<SourceOptions, 'clients' | 'rate'> &
+  ClientSourceOptions &
+  ProbeSourceOptions & {
     /** The limit for each request. A process's first request also gets time to start. Default: 3,000. */
     readonly requestTimeoutMs?: number | undefined;
-    readonly workload: ServiceWorkloadName;
-    /** Makes the check throw if the service has data from an earlier run. */
-    readonly needsEmptyService?: boolean;
-    /** Replaces `recoveryMs` after the service's start, for a rerun that need not wait as long. */
+    /** Replaces the waits after the service's start, for a rerun that need not wait as long. */
     readonly shortRecoveryMs?: number | undefined;
-    /** Receives the errors of the client and of the units while the check waits for the service. */
-    readonly onNotice?: ((text: string) => void) | undefined;
   };
+
+/** What the steps of a check share. */
+type CheckContext = ServiceCheckOptions & {
+  readonly service: CheckedService;
+  readonly source: WorkloadSource;
+  readonly withinMs: number;
+  readonly signal: AbortSignal;
+};
 
 export type ServiceRun = FaultRun &
   Evaluation &
@@ -85,76 +77,102 @@ export async function runServiceCheck(
   service: CheckedService,
   options: ServiceCheckOptions,
 ): Promise<ServiceRun> {
-  const { clients, trial, recoveryMs: withinMs = recoveryTimeoutMs } = options;
-  const { clientNodes: nodes } = service.layout;
-  await using pool = new ClientPool(options.client, service.addresses, {
-    clientsPerNode: Math.ceil(clients / nodes.length),
-    firstStartMs: withinMs / 2,
-    trial,
-    nodeAddresses: service.nodeAddresses,
+  const { probes = [], shortRecoveryMs, recover } = options;
+  const {
+    recoveryMs: withinMs = recoveryTimeoutMs,
+    requestTimeoutMs: timeoutMs = defaultTimeoutMs,
+  } = options;
+  const isProbed = probes.length > 0;
+  await using source: WorkloadSource = new (isProbed ? ProbeSource : ClientSource)(service, {
+    ...options,
+    withinMs,
+    timeoutMs,
   });
-  const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
+  const layout = { ...service.layout, clientNodes: source.nodes, isProbed };
+  const signal = AbortSignal.any([source.broken ?? [], options.signal ?? []].flat());
   // End the requests in flight at once, because their limits may be long.
-  signal.addEventListener('abort', () => void pool[Symbol.asyncDispose]());
-  const clientErrors = new ClientErrors(pool);
-  const findUnitFailure = () => service.findUnitFailure().catch(() => undefined);
-  const isProject = hasSeveralServices(service.layout);
+  signal.addEventListener('abort', () => void source[Symbol.asyncDispose]());
   const monitor = new ProblemMonitor({
-    findUnitFailure,
-    clientErrors,
-    isProject,
+    findUnitFailure: () => service.findUnitFailure().catch(() => undefined),
+    clientErrors: source.errors,
+    mayIgnoreNode: hasOtherServices(layout),
     onNotice: options.onNotice,
   });
   const watchRecovery = (): Disposable => monitor.watchRecovery();
+  const context = { ...options, service, source, withinMs, signal, watchRecovery };
   let startedAt = 0;
-  const onReady = (writers: readonly string[] = [], primaries: readonly string[]): void => {
-    setup.finish(describeBaseline(service.layout, writers, primaries));
-    monitor.ignoreCurrentErrors();
-    startedAt = systemClock.now();
-  };
-  const { flushMs: idleMs = 0 } = service;
-  const recoveryMs = options.shortRecoveryMs ?? withinMs;
+  // A shorter wait would run the recovery command for a service that is only slow.
+  const recoveryMs = (recover === undefined ? shortRecoveryMs : undefined) ?? withinMs;
   const runFaults = prepareFaults(service, {
-    ...options,
+    ...context,
+    layout,
     recoveryMs,
-    idleMs,
-    signal,
-    onReady,
-    watchRecovery,
+    lateWriteMs: shortRecoveryMs,
+    idleMs: service.flushMs ?? 0,
+    onReady(writers = [], primaries) {
+      setup.finish(describeBaseline(layout, writers, primaries));
+      monitor.ignoreCurrentErrors();
+      startedAt = systemClock.now();
+    },
   });
 
   const setup = startStep('setup', options);
-  setup.update('waiting for the first acknowledged write');
-  const started = await startWorkload(
-    service,
-    { pool, clientErrors, monitor },
-    { ...options, withinMs, signal },
-  );
-  await using workload = started.workload;
   setup.update(
-    isProject ? 'finding the rate that the application sustains' : 'looking for the primary',
+    `waiting for ${isProbed ? 'each probe to succeed' : 'the first acknowledged write'}`,
   );
+  const started = await startWorkload(monitor, context);
+  await using workload = started.workload;
+  setup.update('observing the requests without faults');
 
   const faultRun = await runFaults([workload], started.hasNoPrimary);
   const tookMs = systemClock.now() - startedAt;
-  const run = await finishRun(faultRun, workload, service.layout, pool, {
-    ...options,
-    withinMs,
-    signal,
-    watchRecovery,
-  });
+  const run = await finishRun(faultRun, workload, layout, context);
+  // A client that talks to a gateway has no nodes whose copies it could read.
+  const gaps = started.gaps.filter(({ subject }) => faultRun.usesNodes || subject !== copiesGap);
   return {
     ...run,
-    ...explainAnomaly(run, { recoveryMs, fullRecoveryMs: withinMs }),
-    // A client that talks to a gateway has no nodes whose copies it could read.
-    notCovered: [
-      ...faultRun.notCovered,
-      ...started.notCovered.filter((gap) => faultRun.usesNodes || !gap.startsWith(copiesGap)),
-    ],
+    ...explainAnomaly(run, withinMs),
+    project: run.project && isProbed ? markIndependentServices(run.project, layout) : run.project,
+    notCovered: [...faultRun.notCovered, ...describeGaps(gaps)],
     tookMs,
-    clientCrashes: pool.crashes,
+    clientCrashes: source.crashes?.count ?? 0,
     warnings: service.listWarnings?.(),
   };
+}
+
+/** Sets the service up, and resolves when the workload's first request has succeeded. */
+async function startWorkload(
+  monitor: ProblemMonitor,
+  { service, source, withinMs, signal: outerSignal }: CheckContext,
+): Promise<PreparedWorkload> {
+  const givenUp = new AbortController();
+  const signal = AbortSignal.any([outerSignal, givenUp.signal]);
+  const rejectStart = async (error: unknown): Promise<never> => {
+    signal.throwIfAborted();
+    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+    // A timeout before the first fault is a mistake in the setup, and not a verdict on the service.
+    throw source.explainStartTimeout(error, await service.findUnitFailure().catch(() => undefined));
+  };
+  using _ = monitor.watchSetup((error) => givenUp.abort(error));
+  const prepared = await source.prepare(signal).catch(rejectStart);
+  const { workload } = prepared;
+  try {
+    await hold(service.flushMs ?? 0, signal);
+    // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
+    // installed long before a fault.
+    await service.syncDisks();
+    signal.throwIfAborted();
+    outerSignal.addEventListener('abort', () => void workload.halt());
+    // Ignore the wait in `start`, which has no overtime. The next wait reports the same errors.
+    workload.start(withinMs).catch(() => undefined);
+    await waitForWrites(workload, 1, withinMs, signal).catch(rejectStart);
+    // The first read was of an empty set. A client that cannot read IDs must not look like a failed recovery later.
+    await prepared.testRead?.().catch(rejectStart);
+    return prepared;
+  } catch (error) {
+    await Promise.all([workload.halt(), source[Symbol.asyncDispose]()]);
+    throw error;
+  }
 }
 
 /** Makes the final read, and evaluates the history. */
@@ -162,46 +180,45 @@ async function finishRun(
   faultRun: FaultRun,
   workload: ServiceWorkload,
   layout: ServiceLayout,
-  pool: ClientPool,
-  options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
+  context: CheckContext,
 ): Promise<FaultRun & Evaluation & Pick<ServiceRun, 'silentNodes'>> {
-  const { withinMs, signal, watchRecovery } = options;
-  const isProject = faultRun.project !== undefined;
-  const slowness = faultRun.runError && describeSlowness();
+  const { service, source, withinMs, signal } = context;
+  const { isProbed = false } = layout;
+  const hasFaults = Object.keys(faultRun.faults).length > 0;
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed
   // one.
-  const readStep = faultRun.runError ? undefined : startStep('final read', options);
+  const readStep = faultRun.runError || isProbed ? undefined : startStep('final read', context);
   readStep?.update('waiting for the client to read all data');
   const manualRecoveries = [...faultRun.manualRecoveries];
-  const stop = async (): Promise<History> => {
+  const read = async (): Promise<History> => {
     // Writes that wait in a queue for a service that may be down are not lost, so a read could only mislead.
-    if (!isProject || faultRun.runError === undefined) return workload.stop(withinMs, signal);
+    if (faultRun.runError === undefined || faultRun.lateWriteMs === undefined)
+      return workload.stop(withinMs, signal);
     await workload.halt();
     return workload.history;
   };
-  const readError = await withRecoveryCommand(stop, {
-    watchRecovery,
+  const readError = await waitForRecovery(read, service, {
+    ...context,
     // After a failed recovery, the command has already run in vain.
-    recover: faultRun.runError ? undefined : options.recover,
-    recoveryMs: withinMs,
-    signal,
+    recover: faultRun.runError ? undefined : context.recover,
+    hasFaults,
     onCommand: () => manualRecoveries.push('for the final read'),
-  }).then(findUnreadableCopies, asClusterError);
-  const violation = [pool.broken.reason as unknown, faultRun.runError, readError].find(
+  }).then((history) => findUnreadableCopies(history, hasFaults), asClusterError);
+  const violation = [source.broken?.reason as unknown, faultRun.runError, readError].find(
     (error) => error instanceof ContractError,
   );
-  if (violation !== undefined && Object.keys(faultRun.faults).length === 0) throw violation;
+  if (violation !== undefined && !hasFaults) throw violation;
   const runError = violation
     ? toUndecided(violation)
     : addSlownessAdvice(
-        attributeError(faultRun.runError ?? explainReadError(readError, pool), signal, pool),
-        slowness,
+        attributeError(faultRun.runError ?? explainReadError(readError, source), context),
       );
   const history = faultRun.usesNodes ? workload.history : withoutNodes(workload.history);
   const evaluation = evaluate(
-    isProject ? withServiceLanes(history, layout.services) : history,
+    isProbed || hasOtherServices(layout) ? withServiceLanes(history, layout.services) : history,
     runError,
+    isProbed ? evaluateProbes : undefined,
   );
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
   if (evaluation.result.verdict === 'violation')
@@ -210,72 +227,14 @@ async function finishRun(
   else if (evaluation.anomalies.length === 0 && !signal.aborted)
     readStep?.finish(readText, 'inconclusive');
   const hasSilence =
-    violation === undefined && faultRun.usesNodes && !(faultRun.hasAnomaly && faultRun.isRecovered);
+    violation === undefined &&
+    !isProbed &&
+    faultRun.usesNodes &&
+    !(faultRun.hasAnomaly && faultRun.isRecovered);
   const silentNodes = hasSilence
     ? listSilentNodes(history, layout.clientNodes, faultRun.healedAt)
     : [];
   return { ...faultRun, ...evaluation, manualRecoveries, silentNodes, runError };
-}
-
-/** Sets the service up, and resolves when the workload's first write has been acknowledged. */
-async function startWorkload(
-  service: CheckedService,
-  {
-    pool,
-    clientErrors,
-    monitor,
-  }: {
-    readonly pool: ClientPool;
-    readonly clientErrors: ClientErrors;
-    readonly monitor: ProblemMonitor;
-  },
-  options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
-): Promise<
-  Pick<ClientWorkload, 'notCovered' | 'hasNoPrimary'> & { readonly workload: ServiceWorkload }
-> {
-  const { clients, rate, withinMs, requestTimeoutMs: timeoutMs = defaultTimeoutMs } = options;
-  const { clientNodes: nodes } = service.layout;
-  const givenUp = new AbortController();
-  const signal = AbortSignal.any([options.signal, givenUp.signal]);
-  const rejectStart = async (error: unknown): Promise<never> => {
-    signal.throwIfAborted();
-    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    const failure = await service.findUnitFailure().catch(() => undefined);
-    throw pool.isCrashing && failure === undefined
-      ? toCrashError(error)
-      : toStartError(error, failure);
-  };
-  let workload: ServiceWorkload | undefined;
-  using _ = monitor.watchSetup((error) => givenUp.abort(error));
-  try {
-    const prepared = await prepareWorkload(clientErrors, {
-      ...options,
-      nodes,
-      isProject: hasSeveralServices(service.layout),
-      timeoutMs,
-      signal,
-    }).catch(rejectStart);
-    if (prepared.hasOldData && options.needsEmptyService === true)
-      throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
-    // A read of the setup that is still draining a queue would consume the first writes.
-    await pool.killAbandoned();
-    await hold(service.flushMs ?? 0, signal);
-    // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
-    // installed long before a fault.
-    await service.syncDisks();
-    signal.throwIfAborted();
-    workload = service.workload({ ...prepared.calls, nodes, clients, rate, timeoutMs });
-    options.signal.addEventListener('abort', () => void workload?.halt());
-    // Ignore the wait in `start`, which has no overtime. The next wait reports the same errors.
-    workload.start(withinMs).catch(() => undefined);
-    await waitForWrites(workload, 1, withinMs, signal).catch(rejectStart);
-    // The first read was of an empty set. A client that cannot read IDs must not look like a failed recovery later.
-    await prepared.testRead?.().catch(rejectStart);
-    return { ...prepared, workload };
-  } catch (error) {
-    await Promise.all([workload?.halt(), pool[Symbol.asyncDispose]()]);
-    throw error;
-  }
 }
 
 function describeBaseline(
@@ -283,7 +242,8 @@ function describeBaseline(
   writers: readonly string[],
   primaries: readonly string[],
 ): string {
-  const isProject = hasSeveralServices(layout);
+  if (layout.isProbed === true) return `each probe succeeds on ${layout.clientNodes.join(' ')}`;
+  const isProject = hasOtherServices(layout);
   const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
   const text = `${isProject ? 'the application' : layout.unit} accepts writes${via}`;
   if (isProject && (primaries.length === 0 || layout.targets.length === 1)) return text;
@@ -296,48 +256,21 @@ function toUndecided(cause: ContractError): ClusterError {
   return new ClusterError('E_FAILED', [cause.message, ...cause.remedies].join('; '), { cause });
 }
 
-/** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
-function toStartError(error: unknown, unitFailure: UnitFailure | undefined): ClusterError {
-  const reasons = [unitFailure?.text ?? [], errorMessage(error)].flat();
-  const message = `cannot start the check: ${reasons.join('; ')}; unless the client has a bug, the service is not ready, but ${describeSlowness()}`;
-  return new ClusterError('E_FAILED', message, {
-    cause: error,
-    details: unitFailure?.error.details ?? {},
-    remedies: [
-      "read client.log for the client's errors, and the service's logs for its own",
-      'check that the client flushes its stdout after each response, and that it can reach the service',
-      'increase --recovery-time if the service or the client is slow to start, or --request-timeout if a request is slow',
-    ],
-  });
-}
-
-function toCrashError(cause: unknown): ClusterError {
-  return new ClusterError(
-    'E_FAILED',
-    `cannot start the check: the client keeps crashing: ${errorMessage(cause)}`,
-    {
-      cause,
-      remedies: [
-        'fix the client; client.log has all its output',
-        'increase --recovery-time if it crashes only because the service is still starting',
-      ],
-    },
-  );
-}
-
 /** A unit can run although the service in it does not respond. */
-function findUnreadableCopies({ set }: History): ClusterError | undefined {
+function findUnreadableCopies({ set }: History, hasFaults: boolean): ClusterError | undefined {
   const problems = (set?.copies ?? []).flatMap((copy) =>
     'failure' in copy ? `the copy on ${copy.node} cannot be read (${copy.failure})` : [],
   );
-  return problems.length === 0 ? undefined : new ClusterError('E_TIMEOUT', problems.join('; '));
+  return problems.length === 0
+    ? undefined
+    : new ClusterError(hasFaults ? 'E_TIMEOUT' : 'E_FAILED', problems.join('; '));
 }
 
 function explainReadError(
   error: ClusterError | undefined,
-  pool: ClientPool,
+  source: WorkloadSource,
 ): ClusterError | undefined {
-  if (error !== undefined && hasUnknownRead(error) && !pool.isCrashing)
+  if (error !== undefined && hasUnknownRead(error) && source.crashes?.isOngoing !== true)
     return new ClusterError(
       'E_FAILED',
       `${error.message}; increase --recovery-time if the read is slow, or declare "repeatable-read" if it changes nothing`,
@@ -352,12 +285,11 @@ function explainReadError(
 /** Decides whether `error` counts against the service. */
 function attributeError(
   error: ClusterError | undefined,
-  signal: AbortSignal,
-  pool: ClientPool,
+  { signal, source }: CheckContext,
 ): ClusterError | undefined {
   if (error?.code !== 'E_TIMEOUT')
     return signal.aborted ? new ClusterError('E_FAILED', 'the check was interrupted') : error;
-  if (!pool.isCrashing || 'downNodes' in error.details) return error;
+  if (source.crashes?.isOngoing !== true || 'downNodes' in error.details) return error;
   return new ClusterError(
     'E_FAILED',
     `the client keeps crashing, so either it has a bug, or ${error.message}`,

@@ -5,10 +5,12 @@ import type { Effect } from '../engine/schedule.js';
 import type { Isolation } from '../engine/target.js';
 import {
   hasSucceeded,
-  isAcknowledgedWrite,
+  isProgress,
+  isWork,
   listEndedSince,
   listSentSince,
   listWriters,
+  nameRequests,
 } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { callService, reject } from '../workload/service-calls.js';
@@ -100,10 +102,11 @@ export class ServiceRoles {
   /** Returns a reason if the writes have not changed for so long that the effect is unlikely to show. */
   explainFutileWait(effect: Effect, { nodes, group = [], since }: Isolation): string | undefined {
     const now = systemClock.now();
+    const noun = nameRequests(this.#workloads);
     const isStalled = (ms: number): boolean =>
-      now - since >= ms && !listEndedSince(this.#workloads, now - ms).some(isAcknowledgedWrite);
+      now - since >= ms && !listEndedSince(this.#workloads, now - ms).some(isProgress);
     const describeStall = (ms: number): string =>
-      `no write succeeded without ${nodes.join(' ')} for ${ms / 1_000} s`;
+      `no ${noun} succeeded without ${nodes.join(' ')} for ${ms / 1_000} s`;
     if (effect === 'behind') {
       const limitMs = nodes.some((node) => this.#neededNodes.has(node))
         ? futileMs.repeatedStall
@@ -120,8 +123,9 @@ export class ServiceRoles {
     )
       return describeStall(futileMs.stall);
     const requests = listEndedSince(this.#workloads, now - futileMs.quiet);
+    const advice = noun === 'probe' ? '' : ': declare "primary" or "no-primary" in the client';
     return now - since >= futileMs.quiet && requests.length > 0 && requests.every(hasSucceeded)
-      ? `no request failed for ${futileMs.quiet / 1_000} s, so no takeover could be seen: declare "primary" or "no-primary" in the client`
+      ? `no request failed for ${futileMs.quiet / 1_000} s, so no takeover could be seen${advice}`
       : undefined;
   }
 
@@ -133,7 +137,7 @@ export class ServiceRoles {
     const since = systemClock.now();
     const haveAllResponded = (): boolean => {
       const writes = listSentSince(workloads, since).filter(
-        ({ action, outcome }) => action.kind !== 'get' && outcome.kind !== 'refused',
+        (request) => isWork(request) && request.outcome.kind !== 'refused',
       );
       return targets.every((node) => writes.some((write) => write.node === node));
     };

@@ -1,29 +1,32 @@
 // The user's service as the target of a schedule.
 import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit';
+import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
-import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import type { Note } from '../report/facts.js';
+import { RecoveryError } from '../report/facts.js';
+import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
-import { describeTimeout, withRecoveryCommand } from './manual-recovery.js';
-import type { RecoveryOptions } from './manual-recovery.js';
+import { describeTimeout, waitForRecovery } from './recovery-wait.js';
+import type { RecoveryHost, RecoveryOptions } from './recovery-wait.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { waitForNode, waitForStreak, waitForWrites } from './overtime.js';
-import { hasSeveralServices, listNodes } from './project.js';
+import { hasOtherServices, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
+import { RequestBaseline, describeShare } from './request-baseline.js';
 import { ServiceRoles } from './service-roles.js';
 import { UnexpectedExits } from './unexpected-exits.js';
 import type { ExitSource, UnitExit } from './unexpected-exits.js';
 import { ServiceDownError, unitCheckMs, watchUnits } from './unit-watch.js';
 
 /** The part of a cluster that a schedule needs. */
-export interface FaultableService extends FaultInjector, ExitSource {
+export interface FaultableService extends FaultInjector, ExitSource, RecoveryHost {
   readonly layout: ServiceLayout;
   /** The nodes that may run any unit of the user, selected or not. Default: the layout's targets. */
   readonly userNodes?: readonly string[];
@@ -38,12 +41,14 @@ export interface FaultableService extends FaultInjector, ExitSource {
   /** Returns what points to the service that has broken since `since`. */
   findClues?(since: number): Promise<readonly string[]>;
   /**
-   * Ends the restart delays of the containers that have kept exiting in this round, and returns whether there are any.
-   * Docker's delay grows to a minute, so a recovery that has timed out then deserves one more wait.
+   * Describes the containers that were healthy before the first fault, and are still unhealthy after `withinMs`. Without
+   * `awaitsStart`, it ignores those whose health is not known yet.
    */
-  skipRestartDelays?(): Promise<boolean>;
-  /** Describes the containers that were healthy before the first fault, and are still unhealthy after `withinMs`. */
-  findUnhealthy?(withinMs: number, signal?: AbortSignal): Promise<readonly string[]>;
+  findUnhealthy?(
+    withinMs: number,
+    signal?: AbortSignal,
+    awaitsStart?: boolean,
+  ): Promise<readonly string[]>;
   /** Returns what a report has to say about the containers, and about how the cluster differs from their description. */
   listNotes?(): readonly Note[];
   /**
@@ -53,13 +58,24 @@ export interface FaultableService extends FaultInjector, ExitSource {
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
 
+export type TargetOptions = RecoveryOptions & {
+  /** Replaces the service's own layout, if the requests go to other nodes. */
+  readonly layout?: ServiceLayout;
+  /** How long a missing write may take to arrive from a queue. Default: twice the recovery time. */
+  readonly lateWriteMs?: number | undefined;
+};
+
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
+/** An application that mostly fails, and has fewer successes in its baseline, could miss a recovery by chance. */
+const baselineSuccessesMin = 3 * recoveryWrites;
+/** Celery looks for the jobs of a crashed worker only every 100 s. */
+const lateWriteFactor = 2;
 /** A service that has lost data may never recover, so a slow recovery is verified at this interval. */
 const verifyIntervalMs = 10_000;
 /**
- * How long a unit must run after an exit. Many services of a project exit on purpose when they lose a connection, so
- * only the end of its run has the long wait.
+ * How long a unit must run after an exit. Many services exit on purpose when they lose the connection to another, so
+ * only the end of such a run has the long wait.
  */
 const stableMs = { full: 15_000, betweenRounds: 2_000 };
 
@@ -69,23 +85,20 @@ export class ServiceTarget implements Target {
   readonly control: NodeControl;
   readonly bypassDetector: BypassDetector;
   readonly hasNoPrimary: boolean;
-  /** Whether the target is checked as an application, as it is with several services or with probes. */
-  readonly isProject: boolean;
+  /** Undefined if the target is known to be one replicated store, which has no queue in front of it. */
+  readonly lateWriteMs: number | undefined;
   /** Whether a request is known to go to its `node`. A project's client may talk only to a gateway. */
   usesNodes: boolean;
   /** Set while each round is verified, however long the history is. */
   verifiesEveryRound = false;
   /** Whether the last two rounds have been verified, so that an anomaly can only come from the last. */
   isAnomalyNew = true;
-  /** What the clients could not show, with the reasons. */
-  readonly notCovered = new Set<string>();
   /** False if the last wait for a recovery did not see it. */
   isRecovered = true;
   readonly exits: UnexpectedExits;
   /** When the recovery command was started, and after which faults. */
   readonly manualRecoveries: { readonly at: number; readonly after: string }[] = [];
-  readonly #recover: RecoveryOptions['recover'];
-  readonly #watchRecovery: RecoveryOptions['watchRecovery'];
+  readonly #options: TargetOptions;
   readonly #service: FaultableService;
   readonly #workloads: readonly RunningWorkload[];
   readonly #recoveryMs: number;
@@ -93,8 +106,13 @@ export class ServiceTarget implements Target {
   readonly #roles: ServiceRoles;
   readonly #readiness: NodeReadiness;
   readonly #watchedNodes: readonly string[];
-  /** Set if no request of a project failed before the first fault, so that its errors must also end after each. */
-  #needsStreak = false;
+  readonly #baseline: RequestBaseline;
+  /** Why the clients could not show each subject. */
+  readonly #limits = new Map<string, string>();
+  #hasFaults = false;
+  #hasChangedAddresses = false;
+  /** When the last recovery was complete. */
+  #readyAt = Infinity;
   #isRoundOver = true;
   #lastFaults = '';
   #verifiedSize = 0;
@@ -103,30 +121,29 @@ export class ServiceTarget implements Target {
   constructor(
     service: FaultableService,
     workloads: readonly RunningWorkload[],
-    options: RecoveryOptions & { readonly hasNoPrimary?: boolean },
+    options: TargetOptions & { readonly hasNoPrimary?: boolean },
   ) {
-    this.layout = service.layout;
+    const { layout = service.layout } = options;
+    this.layout = layout;
     this.hasNoPrimary = options.hasNoPrimary ?? false;
-    const { isProbed = false } = service.layout;
-    this.isProject = isProbed || hasSeveralServices(service.layout);
-    this.usesNodes = isProbed || !this.isProject;
-    this.#watchedNodes = [
-      ...new Set([...service.layout.targets, ...listNodes(service.layout.services)]),
-    ];
+    this.usesNodes = layout.isProbed === true || !hasOtherServices(layout);
+    this.#watchedNodes = [...new Set([...layout.targets, ...listNodes(layout.services)])];
     this.#workloads = workloads;
     // A workload of etcd must also recover, but its writes say nothing about the service.
     const serviceClients = workloads.filter((workload) => !(workload instanceof Workload));
     this.clients = serviceClients.length > 0 ? serviceClients : workloads;
     this.#service = service;
     this.exits = new UnexpectedExits(service);
-    this.#recover = options.recover;
-    this.#watchRecovery = options.watchRecovery;
+    this.#options = options;
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
+    const { lateWriteMs = lateWriteFactor * this.#recoveryMs } = options;
+    this.lateWriteMs = this.#isReplicatedStore ? undefined : lateWriteMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
-    this.#roles = new ServiceRoles(this.clients, service.layout, this.#signal);
+    this.#roles = new ServiceRoles(this.clients, layout, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
-    const { userNodes = service.layout.targets } = service;
+    this.#baseline = new RequestBaseline(this.clients);
+    const { userNodes = layout.targets } = service;
     this.bypassDetector = new BypassDetector(service, userNodes, serviceClients);
     this.control = {
       inject: async (spec, injectOptions) => {
@@ -148,31 +165,54 @@ export class ServiceTarget implements Target {
     };
   }
 
+  /** What the clients could not show. */
+  get gaps(): readonly Gap[] {
+    const limits = [...this.#limits].map(([subject, reason]): Gap => ({
+      kind: 'limit',
+      subject,
+      reason,
+    }));
+    return [...limits, ...this.#baseline.gaps];
+  }
+
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
-  async observeBaseline(): Promise<readonly string[]> {
+  async observeRoles(): Promise<readonly string[]> {
     const { clientNodes } = this.layout;
-    const startedAt = systemClock.now();
-    if (this.isProject) await this.#allowLateWrites();
+    await this.#allowLateWrites();
     if (this.#hasAnomaly) return [];
     await this.#readiness.waitForFirstResponses(clientNodes, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
     this.#readiness.needsWrites = writers.length === clientNodes.length;
-    this.#needsStreak =
-      this.isProject && listSentSince(this.clients, startedAt).every(hasSucceeded);
     this.usesNodes ||= writers.length > 0 && writers.length < clientNodes.length;
     if (unresponsive.length > 0 && this.usesNodes)
-      this.notCovered.add(
-        `nodes that hang (requests via ${unresponsive.join(' and ')} timed out even before the first fault)`,
+      this.#limits.set(
+        'nodes that hang',
+        `requests via ${unresponsive.join(' and ')} timed out even before the first fault`,
       );
     if (
       this.layout.isProbed !== true &&
       this.clients.every((workload) => workload[probe].hasAnomaly === undefined)
     )
-      this.notCovered.add(
-        'a read after each round (the client does not declare that its read is repeatable)',
+      this.#limits.set(
+        'a read after each round',
+        'the client does not declare that its read is repeatable',
       );
     return writers;
+  }
+
+  /** Measures the share of failed requests. Rejects with `ClusterError` E_FAILED if hardly any succeed. */
+  measureBaseline(): Promise<void> {
+    const usesAllNodes =
+      this.#readiness.needsWrites ||
+      this.clients.every((workload) => workload[probe].nodes === undefined);
+    return this.#wait(this.#signal, async (signal) => {
+      const outcomes = await this.#baseline.measure(!usesAllNodes, signal);
+      const successes = outcomes.filter((hasFailed) => !hasFailed).length;
+      if (successes < Math.min(baselineSuccessesMin, outcomes.length / 2))
+        throw this.#toError('not-recovered', `${describeShare(outcomes)} failed${this.#lastError}`);
+      this.#baseline.startSample();
+    });
   }
 
   async findPrimaries(replicas: readonly string[]): Promise<readonly string[]> {
@@ -201,21 +241,39 @@ export class ServiceTarget implements Target {
           await this.#verify({ signal, keepsWriting: true }).catch(describeTimeout);
       }
     };
-    const waitMs = this.isProject && !isLast ? stableMs.betweenRounds : stableMs.full;
-    const recovery = this.#withRecoveryCommand(() => this.#waitForRecovery(waitMs, signal), signal);
-    // A missing write proves nothing while a service of a project is still recovering.
-    const waits = this.isProject ? [recovery] : [recovery, verifyRepeatedly()];
+    const waitMs =
+      hasOtherServices(this.layout) && !isLast ? stableMs.betweenRounds : stableMs.full;
+    const recovery = this.#wait(signal, (inner) => this.#waitForRecovery(waitMs, inner), false);
+    // A missing write proves nothing while the service that has it in its queue is still recovering.
+    const waits = this.lateWriteMs === undefined ? [recovery, verifyRepeatedly()] : [recovery];
     await Promise.race(waits).finally(() => ended.abort());
+    this.#readyAt = systemClock.now();
   }
 
-  /** Waits for another recovery if a unit has exited since `since`, because that may have started a crash loop. */
-  async confirmRecovery(since: number): Promise<void> {
-    const exits = await Promise.all(
-      this.#watchedNodes.map((node) => this.#listRequiredExits(node)),
-    );
-    const from = this.isProject ? Math.min(since, systemClock.now() - stableMs.full) : since;
-    if (exits.flat().some(({ at }) => at >= from))
+  /**
+   * Rejects unless the service is still as good as before the first fault. Between rounds, a small sample decides
+   * whether to look closer, because the next restart may erase the damage. Omit `next` at the end of the run.
+   */
+  async confirmRecovery(next?: Round): Promise<void> {
+    const changesAddresses = next?.faults.some(({ kind }) => kind === 'ip-change') === true;
+    // A stale address is so common that its finding must not hide any other.
+    const isThorough = next === undefined || (changesAddresses && !this.#hasChangedAddresses);
+    this.#hasChangedAddresses ||= changesAddresses;
+    // A recent exit may have started a crash loop.
+    if (isThorough && (await this.#hasRecentExit()))
       await this.waitUntilReady(this.#lastFaults, true);
+    if (!this.#hasFaults || this.#hasAnomaly) return;
+    await this.#wait(this.#signal, async (signal) => {
+      if (!isThorough && !(await this.#baseline.isSampleSuspicious(signal))) return;
+      const errors = await this.#baseline.findLastingErrors(this.#recoveryMs, signal);
+      if (errors !== undefined)
+        throw this.#toError('lasting-errors', `${errors}${this.#lastError}`);
+    });
+    await this.#wait(this.#signal, async (signal) => {
+      const unhealthy =
+        (await this.#service.findUnhealthy?.(this.#recoveryMs, signal, isThorough)) ?? [];
+      if (unhealthy.length > 0) throw this.#toError('unhealthy', unhealthy.join('; '));
+    });
   }
 
   /** Reads the remaining exits of all services. */
@@ -226,45 +284,76 @@ export class ServiceTarget implements Target {
   async hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean> {
     if (this.#hasAnomaly) return true;
     if (!this.#isVerificationDue) {
-      this.notCovered.add('a read after every round (a long history is read less often)');
+      this.#limits.set('a read after every round', 'a long history is read less often');
       this.isAnomalyNew = false;
       return false;
     }
     this.#verifiedSize = this.#size;
     const onMissing = (count: number): void =>
       onProgress?.(`waiting for ${pluralize(count, 'missing write')}`);
-    const verify = async (): Promise<void> => {
-      const ended = new AbortController();
-      const signal = AbortSignal.any([ended.signal, this.#signal]);
-      setMaxListeners(0, signal);
-      const verification = this.#verify({ signal, onMissing }).catch((cause: unknown) => {
-        const after = this.isProject ? ` after ${this.#lastFaults}` : '';
-        const message = `${this.#subject} did not recover${after}: ${describeTimeout(cause)}`;
-        throw new ClusterError('E_TIMEOUT', message, { cause });
-      });
-      const waits = this.isProject ? [verification, this.#watchServices(signal)] : [verification];
-      await Promise.race(waits).finally(() => ended.abort());
-    };
-    await this.#withRecoveryCommand(verify, this.#signal);
+    await this.#wait(this.#signal, (signal) =>
+      this.#verify({ signal, onMissing }).catch((error: unknown) => {
+        throw this.#toError('not-recovered', describeTimeout(error));
+      }),
+    );
     this.isAnomalyNew ||= !this.isAnomalous;
     return this.#hasAnomaly;
   }
 
-  get #subject(): string {
-    return this.isProject ? 'the application' : 'the service';
+  /** Whether the project or the client says that all nodes are replicas. Their looks alone must not shorten a wait. */
+  get #isReplicatedStore(): boolean {
+    const { services, clientNodes } = this.layout;
+    const isDeclared =
+      this.hasNoPrimary ||
+      this.clients.some(
+        ({ [probe]: { findPrimary, readCopy } }) => (findPrimary ?? readCopy) !== undefined,
+      );
+    const isOneService = services.length === 1 && clientNodes.length > 1;
+    return !hasOtherServices(this.layout) && (isDeclared || isOneService);
+  }
+
+  get #lastError(): string {
+    return `; last error: ${this.clients.flatMap(({ failures = [] }) => failures).at(-1) ?? 'none'}`;
+  }
+
+  /** Before the first fault, the message is only `problem`, because there is nothing to recover from. */
+  #toError(
+    kind: RecoveryFindingKind,
+    problem: string,
+    {
+      limit = '',
+      details = {},
+    }: { readonly limit?: string; readonly details?: ClusterError['details'] } = {},
+  ): RecoveryError {
+    const isApplication = this.layout.isProbed === true || hasOtherServices(this.layout);
+    const headline = `the ${isApplication ? 'application' : 'service'} did not recover${limit} after ${this.#lastFaults}: `;
+    const isChanged =
+      (kind === 'not-recovered' || kind === 'lasting-errors') &&
+      this.clients.some((workload) => workload[probe].isResponseChanged?.());
+    const message = `${this.#hasFaults ? headline : ''}${problem}`;
+    return new RecoveryError(isChanged ? 'changed-response' : kind, message, { details });
+  }
+
+  async #hasRecentExit(): Promise<boolean> {
+    const exits = await Promise.all(
+      this.#watchedNodes.map((node) => this.#listRequiredExits(node)),
+    );
+    const since = Math.min(this.#readyAt, systemClock.now() - stableMs.full);
+    return exits.flat().some(({ at }) => at >= since);
   }
 
   async #startRound(): Promise<void> {
     this.#isRoundOver = false;
-    if (this.isProject) this.bypassDetector.forget((await this.#service.listJobs?.()) ?? []);
+    this.#hasFaults = true;
+    this.bypassDetector.forget((await this.#service.listJobs?.()) ?? []);
   }
 
-  /** Gives each write the recovery time to arrive, and finds a rate at which writes do not pile up. */
+  /** Gives each write time to arrive, and finds a rate at which writes do not pile up. */
   async #allowLateWrites(): Promise<void> {
     for (const workload of this.clients) {
       const { verifier, readSet } = workload[probe];
-      if (verifier === undefined) continue;
-      verifier.lateWriteMs = this.#recoveryMs;
+      if (verifier === undefined || this.lateWriteMs === undefined) continue;
+      verifier.lateWriteMs = this.lateWriteMs;
       if (readSet === undefined) continue;
       // Replace the error's code, because there is no fault yet from which the service could fail to recover.
       this.#hasAnomaly ||= await verifier
@@ -293,27 +382,46 @@ export class ServiceTarget implements Target {
     }
   }
 
-  #withRecoveryCommand(wait: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    return withRecoveryCommand(wait, {
-      recover: this.#recover,
-      watchRecovery: this.#watchRecovery,
-      recoveryMs: this.#recoveryMs,
-      signal,
+  /** Runs `wait` as `waitForRecovery` does. It ends at once if a service is down for good. */
+  #wait(
+    outerSignal: AbortSignal,
+    wait: (signal: AbortSignal) => Promise<void>,
+    watchesServices = true,
+  ): Promise<void> {
+    const attempt = async (): Promise<void> => {
+      const ended = new AbortController();
+      const signal = AbortSignal.any([ended.signal, outerSignal]);
+      setMaxListeners(0, signal);
+      try {
+        await Promise.race([
+          wait(signal),
+          ...(watchesServices ? [this.#watchServices(signal)] : []),
+        ]);
+      } catch (error) {
+        if (!(error instanceof ServiceDownError)) throw error;
+        const details = { downNodes: [error.node], isFinal: true };
+        throw this.#toError('container-down', error.message, { details });
+      } finally {
+        ended.abort();
+      }
+    };
+    return waitForRecovery(attempt, this.#service, {
+      ...this.#options,
+      signal: outerSignal,
+      hasFaults: this.#hasFaults,
       onCommand: () =>
         this.manualRecoveries.push({ at: systemClock.now(), after: this.#lastFaults }),
     });
   }
 
-  async #waitForRecovery(stableMs: number, outerSignal: AbortSignal): Promise<void> {
+  async #waitForRecovery(stableMs: number, signal: AbortSignal): Promise<void> {
     const deadline = systemClock.now() + this.#recoveryMs;
-    // A unit that is down for good ends all other waits, because they would only delay the verdict.
-    const givenUp = new AbortController();
-    const signal = AbortSignal.any([givenUp.signal, outerSignal]);
     const clientsSettled = new AbortController();
-    setMaxListeners(0, signal, clientsSettled.signal);
+    setMaxListeners(0, clientsSettled.signal);
     const clientProblems = this.#waitForClients(signal);
     const settledAt = Promise.allSettled([clientProblems]).then(() => {
       clientsSettled.abort();
+      this.#baseline.startSample();
       return systemClock.now();
     });
     const downNodes: string[] = [];
@@ -329,23 +437,22 @@ export class ServiceTarget implements Target {
       if (problem !== undefined) downNodes.push(node);
       return problem ?? [];
     });
-    const problems = await Promise.all([...unitProblems, clientProblems])
-      .catch((error: unknown) => this.#rejectDownService(error))
-      .finally(() => givenUp.abort());
-    if (problems.flat().length > 0)
-      throw new ClusterError(
-        'E_TIMEOUT',
-        `${this.#subject} did not recover within ${this.#recoveryMs / 1_000} s after ${this.#lastFaults}: ${problems.flat().join('; ')}`,
-        { details: downNodes.length === 0 ? {} : { downNodes } },
-      );
+    const problems = (await Promise.all([...unitProblems, clientProblems])).flat();
+    const limit = `within ${this.#recoveryMs / 1_000} s`;
+    if (problems.length > 0)
+      throw this.#toError('not-recovered', problems.join('; '), {
+        limit: ` ${limit}`,
+        details: downNodes.length === 0 ? {} : { downNodes },
+      });
     this.isRecovered = true;
     this.#service.endRound?.();
     if ((await settledAt) > deadline)
-      this.notCovered.add(
-        `a recovery within ${this.#recoveryMs / 1_000} s (the clients saw it only later, but too few requests failed to blame the service)`,
+      this.#limits.set(
+        `a recovery ${limit}`,
+        'the clients saw it only later, but too few requests failed to blame the service',
       );
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
-    if (!this.isProject || this.#roles.hasPrimary) await this.#roles.findPrimaries(outerSignal);
+    if (this.#roles.hasPrimary) await this.#roles.findPrimaries(signal);
   }
 
   /** Rejects when a service is down for good. Its queue may hold the writes that a verification is waiting for. */
@@ -354,25 +461,15 @@ export class ServiceTarget implements Target {
       await systemClock.sleep(unitCheckMs, { signal });
       await Promise.all(
         this.#watchedNodes.map((node) => this.#service.restoreUnit(node, unitCheckMs, signal)),
-      ).catch((error: unknown) => this.#rejectDownService(error));
+      );
     }
-  }
-
-  #rejectDownService(cause: unknown): never {
-    if (!(cause instanceof ServiceDownError)) throw cause;
-    const message = `${this.#subject} did not recover after ${this.#lastFaults || 'its start'}: ${cause.message}`;
-    throw new ClusterError('E_TIMEOUT', message, {
-      cause,
-      details: { downNodes: [cause.node], isFinal: true },
-    });
   }
 
   async #listRequiredExits(node: string): Promise<readonly UnitExit[]> {
     const optional = this.layout.services.filter(({ mustRun }) => !mustRun);
     const exits = await this.exits.update(node);
     // Many workers exit with 0 after some jobs, so that their restart policy replaces them.
-    const isRoutine = ({ status }: UnitExit): boolean =>
-      this.isProject && status.endsWith('status=0');
+    const isRoutine = ({ status }: UnitExit): boolean => status.endsWith('status=0');
     return exits.filter(
       (exit) => !isRoutine(exit) && !optional.some(({ unit }) => unit === exit.unit),
     );
@@ -389,7 +486,7 @@ export class ServiceTarget implements Target {
         ),
       ),
       Promise.all(this.layout.clientNodes.map((node) => this.#waitForNode(node, signal))),
-      this.#needsStreak ? waitForStreak(this.clients, this.#recoveryMs, signal) : undefined,
+      this.#baseline.isClean ? waitForStreak(this.clients, this.#recoveryMs, signal) : undefined,
     ]);
     // Only a client that uses its node can keep failing on some nodes, and not on the others.
     const { length: unreadyCount } = nodeProblems.flat();
@@ -426,8 +523,9 @@ export class ServiceTarget implements Target {
       since ??= systemClock.now();
       const reader = readiness.findCopyReader(node);
       if (reader === undefined) {
-        this.notCovered.add(
-          "a crash at the very moment of catching up (it needs a repeatable read of a node's copy)",
+        this.#limits.set(
+          'a crash at the very moment of catching up',
+          "it needs a repeatable read of a node's copy",
         );
         return (await readiness.findProblem(node, since, false, this.#signal)) === undefined;
       }

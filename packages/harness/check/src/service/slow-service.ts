@@ -1,32 +1,41 @@
-// Words a timeout so that it does not call a service broken that may only be slow.
-import { availableParallelism, loadavg } from 'node:os';
-import { ClusterError, pluralize } from '@corral/kit';
+// Keeps a timeout from calling a service broken that may only be slow.
+import { performance } from 'node:perf_hooks';
+import { cpuUsage } from 'node:process';
+import type { ClusterError } from '@corral/kit';
+import { RecoveryError } from '../report/facts.js';
 
-type HostLoad = {
-  /** The average number of runnable processes in the last minute. */
-  readonly load: number;
-  readonly cores: number;
-};
+/** Long enough to use up the scheduler's bonus for a process that has slept. */
+const measurementMs = 100;
+/** A busy process on each core leaves half of one, and the application's own processes take some of that. */
+const cpuShareMin = 0.25;
 
-/** At this load per core, programs run at half their speed. */
-const overloadFactor = 2;
+/**
+ * Returns the share of a core that a busy process gets now, by being one. Unlike the load average, that respects the
+ * limits of cgroups, and ignores processes that wait for a disk or run on cores that this one cannot use.
+ */
+export function measureCpuShare(): number {
+  const [usage, startedAt] = [cpuUsage(), performance.now()];
+  let elapsedMs = 0;
+  while (elapsedMs < measurementMs) elapsedMs = performance.now() - startedAt;
+  const { user, system } = cpuUsage(usage);
+  return Math.min(1, (user + system) / 1_000 / elapsedMs);
+}
+
+/** Returns undefined unless the host is overloaded. */
+export function describeOverload(cpuShare: number): string | undefined {
+  if (cpuShare >= cpuShareMin) return undefined;
+  return `the host was overloaded (a process got only ${Math.round(100 * cpuShare)}% of a core)`;
+}
 
 /** Call this right after the timeout, so that the load is that of the wait. */
-export function describeSlowness({ load, cores }: HostLoad = readHostLoad()): string {
-  const text = 'it may only be slow';
-  if (load < overloadFactor * cores) return text;
-  return `${text}, because the host was overloaded (load average ${load.toFixed(1)} on ${pluralize(cores, 'core')})`;
+export function describeSlowness(cpuShare = measureCpuShare()): string {
+  const overload = describeOverload(cpuShare);
+  return `it may only be slow${overload === undefined ? '' : `, because ${overload}`}`;
 }
 
-export function addSlownessAdvice(
-  error: ClusterError | undefined,
-  slowness = describeSlowness(),
-): ClusterError | undefined {
-  if (error?.code !== 'E_TIMEOUT' || 'isFinal' in error.details) return error;
-  const message = `${error.message}; ${slowness}: increase --recovery-time to find out`;
-  return new ClusterError(error.code, message, { cause: error, details: error.details });
-}
-
-function readHostLoad(): HostLoad {
-  return { load: loadavg()[0] ?? 0, cores: availableParallelism() };
+export function addSlownessAdvice(error: ClusterError | undefined): ClusterError | undefined {
+  const kind = error instanceof RecoveryError ? error.kind : 'not-recovered';
+  if (error?.code !== 'E_TIMEOUT' || kind === 'container-down') return error;
+  const message = `${error.message}; it may only be slow: increase --recovery-time to find out`;
+  return new RecoveryError(kind, message, { cause: error, details: error.details });
 }

@@ -2,7 +2,7 @@
 import type { Operation } from '@corral/history-checker';
 import { pluralize } from '@corral/kit';
 import type { Round } from '../engine/schedule.js';
-import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { isProgress, nameRequests } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 
 /** A kind of request is reported only after this many failures, because a few requests may all have gone to replicas. */
@@ -23,7 +23,10 @@ export function listTrafficGaps(
   injected: readonly Round[],
 ): readonly TrafficGap[] {
   const operations = clients.flatMap(({ history }) => history.operations);
-  return [...findFailedRequests(operations), ...findFewWrites(operations, injected)];
+  return [
+    ...findFailedRequests(operations),
+    ...findFewWrites(operations, injected, nameRequests(clients)),
+  ];
 }
 
 function findFailedRequests(operations: readonly Operation[]): readonly TrafficGap[] {
@@ -46,13 +49,14 @@ function hasSucceeded({ action, outcome }: Operation): boolean {
 function findFewWrites(
   operations: readonly Operation[],
   injected: readonly Round[],
+  noun: string,
 ): readonly TrafficGap[] {
   const rounds = injected.filter(({ faults }) => faults.length > 0).length;
   const required = Math.min(requiredWrites.max, rounds * requiredWrites.perRound);
-  const writes = operations.filter(isAcknowledgedWrite).length;
+  const writes = operations.filter(isProgress).length;
   if (writes >= required) return [];
   const reason =
-    `too little traffic: ${pluralize(writes, 'write was', 'writes were')} acknowledged across ` +
+    `too little traffic: ${pluralize(writes, `${noun} was`, `${noun}s were`)} acknowledged across ` +
     `${pluralize(rounds, 'round')} of faults, but at least ${required} are needed`;
   return [{ kind: 'few-writes', subject: 'faults under load', reason }];
 }

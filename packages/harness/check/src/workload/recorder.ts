@@ -3,6 +3,7 @@
 // versions between operations.
 import type { Operation, KeyVersion } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
+import { isProgress } from '../engine/traffic.js';
 
 const failuresMax = 20;
 
@@ -67,7 +68,7 @@ export class Recorder {
       this.#failures.push(failure);
       if (this.#failures.length > failuresMax) this.#failures.shift();
     }
-    if (kind !== 'ok' || operation.action.kind === 'get') return;
+    if (!isProgress(operation)) return;
     this.#acknowledged += 1;
     for (const waiter of this.#waiters) {
       if (this.#acknowledged < waiter.target) continue;

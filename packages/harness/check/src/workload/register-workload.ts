@@ -58,6 +58,7 @@ export class RegisterWorkload extends ServiceWorkload {
     };
     return {
       ...this.#options,
+      waitForCalls: () => this.waitForCalls(),
       hasAnomaly: this.#options.isReadRepeatable === true ? hasAnomaly : undefined,
     };
   }

@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import type { History, Operation, Outcome } from '@corral/history-checker';
 import { ClusterError, backoff, errorMessage, systemClock } from '@corral/kit';
+import { nameRequests } from '../engine/traffic.js';
 import { listEventsSince } from './cluster-events.js';
 import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';
@@ -56,6 +57,14 @@ export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 
   /** Present for a set. Only `lateWriteMs` applies unless `read` is repeatable. */
   readonly verifier?: Pick<SetVerifier, 'lateWriteMs' | 'rampUp' | 'isThrottled'>;
   readonly pace?: Pick<WritePace, 'rate'>;
+  /** Resolves when the calls that are now in flight have ended. */
+  readonly waitForCalls?: () => Promise<void>;
+  /** Sends the next `count` requests faster, if the workload is allowed to. */
+  readonly hurry?: (count: number) => void;
+  /** Called before the first fault. The responses so far are the usual ones. */
+  readonly endBaseline?: () => void;
+  /** Whether the last failed request got a response that is no error, but unlike the usual ones. */
+  readonly isResponseChanged?: () => boolean;
 };
 
 /** The key of a workload's probe. It is a symbol, because the probe is not part of the public API. */
@@ -64,7 +73,7 @@ export const probe = Symbol('probe');
 export abstract class ServiceWorkload {
   protected readonly pace: WritePace;
   readonly #options: ResolvedClientOptions;
-  readonly #environment: ServiceEnvironment;
+  readonly #environment: Omit<ServiceEnvironment, 'ids'>;
   readonly #recorder = new Recorder({ tracksLatest: false });
   readonly #halted = new AbortController();
   /**
@@ -81,7 +90,7 @@ export abstract class ServiceWorkload {
   #startedAt = 0;
   #haltedAt = Infinity;
 
-  constructor(options: ResolvedClientOptions, environment: ServiceEnvironment) {
+  constructor(options: ResolvedClientOptions, environment: Omit<ServiceEnvironment, 'ids'>) {
     this.#options = options;
     this.#environment = environment;
     this.pace = new WritePace(options.rate);
@@ -91,7 +100,7 @@ export abstract class ServiceWorkload {
 
   abstract readonly [probe]: WorkloadProbe;
 
-  protected abstract nextRequest(): ServiceRequest;
+  protected abstract nextRequest(node: string | undefined): ServiceRequest;
 
   /**
    * Makes the final reads that complete the history, after the clients have stopped. It may be called more
@@ -158,9 +167,11 @@ export abstract class ServiceWorkload {
     if (this.#contractError !== undefined) throw this.#contractError;
     signal?.throwIfAborted();
     const limit = this.isHalted ? 'before the workload was halted' : `within ${withinMs} ms`;
+    const outcome =
+      nameRequests([this]) === 'probe' ? 'probes succeeded' : 'writes were acknowledged';
     throw new ClusterError(
       this.isHalted ? 'E_USAGE' : 'E_TIMEOUT',
-      `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged ` +
+      `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} ${outcome} ` +
         `${limit}; last error: ${this.failures.at(-1) ?? 'none'}`,
     );
   }
@@ -197,6 +208,11 @@ export abstract class ServiceWorkload {
     return this.halt();
   }
 
+  /** The current limit of requests per second. */
+  protected get rate(): number {
+    return this.pace.rate;
+  }
+
   protected recordFinalRead(read: Omit<Operation, 'client'>): void {
     this.#recorder.add({ ...read, client: this.#recorder.newClient() });
   }
@@ -231,7 +247,7 @@ export abstract class ServiceWorkload {
         await this.pace.resumption;
         continue;
       }
-      const nextAt = systemClock.now() + (1_000 * clients) / this.pace.rate;
+      const nextAt = systemClock.now() + (1_000 * clients) / this.rate;
       const call = this.#send(client, node);
       this.#calls.add(call);
       const hasSucceeded = await call;
@@ -246,7 +262,7 @@ export abstract class ServiceWorkload {
 
   /** Sends the next request, and returns whether it succeeded. */
   async #send(client: number, node: string | undefined): Promise<boolean> {
-    const { key, action, send } = this.nextRequest();
+    const { key, action, send } = this.nextRequest(node);
     const route = node === undefined ? {} : { node };
     const request = { client, ...route, key, action, invokedAt: systemClock.now() };
     this.#inFlight.add(request);

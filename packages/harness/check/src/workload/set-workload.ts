@@ -43,7 +43,16 @@ export class SetWorkload extends ServiceWorkload {
     const { read, readCopy, isReadRepeatable, nodes, timeoutMs, findPrimary, clients } =
       this.#options;
     const verifier = this.#verifier;
-    const basics = { nodes, timeoutMs, findPrimary, clients, verifier, pace: this.pace };
+    const waitForCalls = (): Promise<void> => this.waitForCalls();
+    const basics = {
+      nodes,
+      timeoutMs,
+      findPrimary,
+      clients,
+      verifier,
+      pace: this.pace,
+      waitForCalls,
+    };
     // Such reads may drain a queue, or never end while clients write.
     if (isReadRepeatable !== true) return basics;
     return {

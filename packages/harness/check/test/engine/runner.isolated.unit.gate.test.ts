@@ -281,7 +281,7 @@ describe('a situation', () => {
   );
 
   it.for<[string, Round, number]>([
-    ['no write was acknowledged', crash, 0],
+    ['no write succeeded', crash, 0],
     ['writes did not continue without w1', catchUp, 1],
     ['w1 did not catch up', catchUp, 500],
   ])('does not count if %s', async ([reason, round, writes]) => {

@@ -1,5 +1,6 @@
 // Tests that the limits of a check's clients never count against the service, and what a slow setup shows.
 import { ClusterError, systemClock } from '@corral/kit';
+import type { Step } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClientPool } from '../../src/service/client-pool.js';
 import { waitForWrites } from '../../src/service/overtime.js';
@@ -82,15 +83,19 @@ it('reads from the last of many nodes although the others hang', async () => {
   expect(await clock.settle(read)).toBe('w9');
 });
 
-/** Runs a check that ends in any way, and returns its notices with their times in seconds. */
+/** Runs a check that ends in any way, and returns its notices with the seconds since its start or its setup. */
 async function listNotices(
   service: SimulatedService,
   recoveryMs = 15_000,
 ): Promise<readonly string[]> {
   const notices: string[] = [];
+  let since = 0;
   const onNotice = (text: string): void =>
-    void notices.push(`${Math.round(systemClock.now() / 1_000)} s: ${text}`);
-  await check(service, { recoveryMs, onNotice }).catch(() => undefined);
+    void notices.push(`${Math.round((systemClock.now() - since) / 1_000)} s: ${text}`);
+  const onProgress = ({ name, state }: Step): void => {
+    if (name === 'setup' && state === 'done') since = systemClock.now();
+  };
+  await check(service, { recoveryMs, onNotice, onProgress }).catch(() => undefined);
   return notices;
 }
 

@@ -5,16 +5,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { formatProbe, parseProbe, sendProbe } from '../../src/service/http-probe.js';
-import { runProbeCheck } from '../../src/service/probe-check.js';
-import type { ProbeCheckOptions } from '../../src/service/probe-check.js';
-import type { CheckedService } from '../../src/service/service-check.js';
-import { IdSequence } from '../../src/workload/id-sequence.js';
-import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
-import { SetWorkload } from '../../src/workload/set-workload.js';
+import { runServiceCheck } from '../../src/service/service-check.js';
+import type { ServiceCheckOptions } from '../../src/service/service-check.js';
+import type { CheckedService } from '../../src/service/workload-source.js';
 import { createFakeService } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
 const { signal } = new AbortController();
+/** The status of a request that gets no response. */
+const hang = 0;
 
 async function serve(
   handle: (request: IncomingMessage, response: ServerResponse) => void,
@@ -25,19 +24,24 @@ async function serve(
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+function send(url: string, address: string) {
+  const probe = parseProbe(url);
+  return sendProbe({ probe, node: 'web', address, hostHeader: probe.url.host }, signal);
+}
+
 describe('a probe', () => {
   it("keeps the URL's host, path and credentials, and follows no redirect", async () => {
     const requests: unknown[] = [];
     const address = await serve(({ url, headers }, response) => {
       requests.push([url, headers.host, headers.authorization]);
-      response.writeHead(302, { location: '/other' }).end();
+      response.writeHead(302, { location: '/other?state=1' }).end();
     });
-    const probe = parseProbe('http://me:secret@web:8080/orders?a=1');
+    const url = 'http://me:secret@web:8080/orders?a=1';
 
-    await sendProbe(probe, address, signal);
+    expect(await send(url, address)).toEqual({ status: 302, redirectPath: '/other' });
 
     expect(requests).toEqual([['/orders?a=1', 'web:8080', `Basic ${btoa('me:secret')}`]]);
-    expect(formatProbe(probe)).toBe('http://web:8080/orders?a=1');
+    expect(formatProbe(parseProbe(url))).toBe('http://web:8080/orders?a=1');
   });
 
   it.for([
@@ -52,7 +56,7 @@ describe('a probe', () => {
   ] as const)('fails with an error status or a broken response', async ([respond, message]) => {
     const address = await serve((_, response) => respond(response));
 
-    await expect(sendProbe(parseProbe('http://web'), address, signal)).rejects.toThrow(message);
+    await expect(send('http://web', address)).rejects.toThrow(message);
   });
 
   it.for(['web:8080/orders', 'https://web', ''])('cannot be "%s"', (text) => {
@@ -64,6 +68,7 @@ describe('a check with probes', { timeout: 60_000 }, () => {
   type State = {
     readonly node: string;
     readonly path: string;
+    readonly host: string | undefined;
     readonly down: string;
     readonly hit: readonly string[];
   };
@@ -71,15 +76,16 @@ describe('a check with probes', { timeout: 60_000 }, () => {
   /** Kills db, and then cache. `getStatus` decides each response of the two replicas of web. */
   async function check(
     getStatus: (state: State) => number,
-    options: Partial<ProbeCheckOptions> = {},
+    options: Partial<ServiceCheckOptions> = {},
   ) {
     const faults = { down: '', hit: [] as string[] };
     const addresses: Record<string, Record<number, string>> = {};
     for (const node of ['web-1', 'web-2'])
       addresses[node] = {
-        80: await serve(({ url: path = '' }, response) =>
-          response.writeHead(getStatus({ node, path, ...faults })).end(),
-        ),
+        80: await serve(({ url: path = '', headers: { host } }, response) => {
+          const status = getStatus({ node, path, host, ...faults });
+          if (status !== hang) response.writeHead(status, { location: '/install' }).end();
+        }),
       };
     const service: CheckedService = {
       ...createFakeService({ layout: toProjectLayout(['web*2', 'db', 'cache']) }),
@@ -92,20 +98,23 @@ describe('a check with probes', { timeout: 60_000 }, () => {
       nodeAddresses: { 'web-1': '', 'web-2': '' },
       findUnitFailure: () => Promise.resolve(undefined),
       syncDisks: () => Promise.resolve(),
-      workload: (calls) => new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() }),
+      workload: () => expect.unreachable(),
     };
     const rounds = ['db', 'cache'].map((node) => ({
       restMs: 100,
       holdMs: 500,
       faults: [{ kind: 'kill', nodes: [node], atMs: 0 } as const],
     }));
-    return runProbeCheck(service, {
+    return runServiceCheck(service, {
+      client: { command: '', cwd: '', environment: {}, log: () => undefined },
+      workload: 'set',
       probes: ['http://web/health', 'http://web/orders'].map(parseProbe),
       schedule: { version: 1, rounds },
       seed: 1,
       forMs: 1,
       clients: 2,
       rate: 100,
+      burstRate: 1_000,
       ...options,
     });
   }
@@ -137,9 +146,39 @@ describe('a check with probes', { timeout: 60_000 }, () => {
 
     expect(run.anomalies).toEqual(['not-recovered']);
     expect(run.runError?.message).toMatch(
-      /after kill db .*web-2 is not ready: its probes fail.*GET http:..web.orders: status 503/,
+      /after kill db .*last error: GET http:..web.orders: status 503/,
     );
     expect(run.runError?.message).not.toContain('write');
+  });
+
+  it('fails if a URL only redirects after a fault', async () => {
+    const run = await check(({ hit }) => (hit.length > 0 ? 302 : 200), { recoveryMs: 1_000 });
+
+    expect(run.runError).toMatchObject({ kind: 'changed-response' });
+    expect(run.runError?.message).toContain('status 302 to /install, instead of status 200');
+  });
+
+  it('sends "localhost" as the Host only to a server that rejects the name of its service', async () => {
+    const accepted = new Set<string>();
+
+    const run = await check(
+      ({ node, host }) => {
+        if (node === 'web-1' && host !== 'localhost') return 400;
+        accepted.add(`${node} ${host}`);
+        return 200;
+      },
+      { schedule: undefined, faults: [] },
+    );
+
+    expect(run.runError).toBeUndefined();
+    expect([...accepted].sort()).toEqual(['web-1 localhost', 'web-2 web']);
+  });
+
+  it('names --request-timeout if a URL is too slow', async () => {
+    await expect(check(() => hang, { requestTimeoutMs: 50, recoveryMs: 1 })).rejects.toMatchObject({
+      code: 'E_FAILED',
+      remedies: expect.arrayContaining([expect.stringContaining('--request-timeout')]) as unknown,
+    });
   });
 
   it('does not wait for the recovery time if a status blames the request', async () => {

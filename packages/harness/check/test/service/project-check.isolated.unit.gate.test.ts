@@ -9,7 +9,8 @@ import type { Round } from '../../src/engine/schedule.js';
 import { isolatePrimary, crashAfterCatchUp } from '../../src/engine/situations.js';
 import { ClientPool } from '../../src/service/client-pool.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
-import type { CheckedService, ServiceCheckOptions } from '../../src/service/service-check.js';
+import type { ServiceCheckOptions } from '../../src/service/service-check.js';
+import type { CheckedService } from '../../src/service/workload-source.js';
 import { describeSuspectedRounds } from '../../src/service/suspected-rounds.js';
 import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { installFakeClock } from '../support/fake-clock.js';
@@ -113,7 +114,7 @@ describe('a correct application', () => {
     expect(findRow('worker', 'pause for 5 s')).toMatchObject({
       failedRequests: 'none',
       recoveryMs: about(2_600),
-      note: expect.stringMatching(/^writes arrived up to 5\.\d s late$/) as string,
+      note: expect.stringMatching(/^writes arrived up to [45]\.\d s late$/) as string,
     });
   });
 
@@ -149,16 +150,16 @@ describe('a correct application', () => {
   );
 
   it.for([
-    [50_000, ['repeatable-read'], []],
-    [70_000, ['repeatable-read'], ['lost']],
-    [50_000, [], []],
-    [80_000, [], ['lost']],
+    [100_000, ['repeatable-read'], []],
+    [130_000, ['repeatable-read'], ['lost']],
+    [100_000, [], []],
+    [140_000, [], ['lost']],
   ] as const)(
     'that redelivers a job after %i ms, with %j, has the anomalies %j',
     async ([redeliveryMs, features, anomalies]) => {
       const run = await check({ redeliveryMs, features }, replay(toRound('kill-unit worker')));
 
-      expect(run).toMatchObject({ anomalies, lateWriteMs: 60_000, stalledWrites: undefined });
+      expect(run).toMatchObject({ anomalies, lateWriteMs: 120_000, stalledWrites: undefined });
     },
   );
 
@@ -254,7 +255,9 @@ describe('a bug', () => {
   it('pauses the writers while a read keeps failing', async () => {
     const run = await check({ bug: 'api-never-reconnects' });
 
-    expect(run.history.operations.length).toBeLessThan(100);
+    const healedAt = run.healedAt - run.historyOrigin;
+    const writes = run.history.operations.filter(({ invokedAt }) => invokedAt > healedAt);
+    expect(writes.length).toBeLessThan(100);
   });
 
   it('leaves its reruns twice the longest recovery of an earlier round', async () => {

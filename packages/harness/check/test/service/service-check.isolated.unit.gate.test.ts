@@ -138,7 +138,7 @@ describe('readiness', () => {
   it.for<[string, SimulationOptions]>([
     ['its requests time out', {}],
     ['its copy cannot be read', { readsCopies: true }],
-    ['it no longer acknowledges writes', { hasProxy: true }],
+    ['its writes fail', { hasProxy: true }],
   ])('a node that hangs has not recovered, because %s', async ([reason, simulation]) => {
     const run = await check(
       {
@@ -288,12 +288,14 @@ describe('verification', () => {
     );
 
     expect(run).toMatchObject({ anomalies: ['lost'], isRecovered: false, runError: undefined });
-    expect(systemClock.now()).toBeLessThan(60_000);
+    expect(run.tookMs).toBeLessThan(60_000);
   });
 
   it('injects no further fault if it finds lost writes while it waits to start a round', async () => {
-    const intercept = (op: string) => {
-      if (systemClock.now() < 20_000) return undefined;
+    let brokenAt = Infinity;
+    const intercept: SimulationOptions['intercept'] = (op, _, { injected }) => {
+      if (injected.length > 0) brokenAt = Math.min(brokenAt, systemClock.now() + 15_000);
+      if (systemClock.now() < brokenAt) return undefined;
       return op === 'read' ? ({ type: 'ok', value: [] } as const) : ({ type: 'fail' } as const);
     };
 

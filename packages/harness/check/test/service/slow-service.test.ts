@@ -1,10 +1,14 @@
 // Tests when a timeout mentions the host's load.
 import { expect, it } from 'vitest';
-import { describeSlowness } from '../../src/service/slow-service.js';
+import { describeSlowness, measureCpuShare } from '../../src/service/slow-service.js';
 
 it.for([
-  [3.9, 'it may only be slow'],
-  [9.94, 'it may only be slow, because the host was overloaded (load average 9.9 on 2 cores)'],
-] as const)('describes a load of %d on two cores', ([load, text]) => {
-  expect(describeSlowness({ load, cores: 2 })).toBe(text);
+  [0.4, 'it may only be slow'],
+  [0.1, 'it may only be slow, because the host was overloaded (a process got only 10% of a core)'],
+] as const)('describes a share of %d of a core', ([share, text]) => {
+  expect(describeSlowness(share)).toBe(text);
+});
+
+it('measures a share of one core', () => {
+  expect(measureCpuShare()).toSatisfy((share: number) => share > 0 && share <= 1);
 });

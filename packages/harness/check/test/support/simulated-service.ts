@@ -3,7 +3,7 @@ import { systemClock } from '@corral/kit';
 import { hold } from '../../src/engine/waits.js';
 import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
-import type { CheckedService } from '../../src/service/service-check.js';
+import type { CheckedService } from '../../src/service/workload-source.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { CallContext } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';

@@ -4,7 +4,7 @@ import { systemClock } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
 import type { ServiceLayout } from '../../src/service/project.js';
-import type { CheckedService } from '../../src/service/service-check.js';
+import type { CheckedService } from '../../src/service/workload-source.js';
 import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';

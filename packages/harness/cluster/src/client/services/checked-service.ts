@@ -1,6 +1,6 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { isDeepStrictEqual } from 'node:util';
-import { describeSlowness, recoveryTimeoutMs } from '@corral/check/service';
+import { describeSlowness, measureCpuShare, recoveryTimeoutMs } from '@corral/check/service';
 import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -86,6 +86,8 @@ export async function openService(
     flushMs: layout.diskTargets.length === 0 ? 0 : flushMs,
     nodeAddresses,
     ...(await findUserPrograms(cluster)),
+    measureCpuShare,
+    listMarks: () => cluster.timeline.marks,
     findUnitFailure: () => failures.find(requiredUnits),
     findClues: (since) => logs.listErrors(since),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),

@@ -31,8 +31,8 @@ export function toComposeService(
     listDataNodes: () => states.listDataNodes(),
     endRound: () => operator.endRound(),
     skipRestartDelays: () => operator.skipRestartDelays(),
-    async findUnhealthy(withinMs, signal) {
-      const nodes = await states.listNoLongerHealthy();
+    async findUnhealthy(withinMs, signal, awaitsStart = true) {
+      const nodes = await states.listNoLongerHealthy(awaitsStart);
       const waits = nodes.map((node) => confirmUnhealthy(cluster, node, withinMs, signal));
       return (await Promise.all(waits)).flat();
     },

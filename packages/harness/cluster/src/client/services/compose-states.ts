@@ -88,13 +88,14 @@ export class ComposeStates {
   }
 
   /** Lists the containers that were healthy before the first fault, and that run without being healthy now. */
-  async listNoLongerHealthy(): Promise<readonly string[]> {
+  async listNoLongerHealthy(includesStarting: boolean): Promise<readonly string[]> {
     const healthy = [...(this.#baseline ?? [])].filter(([, { health }]) => health === 'healthy');
     if (healthy.length === 0) return [];
     const states = await this.inspect();
-    return healthy.flatMap(([node]) =>
-      (states.get(node)?.health ?? 'healthy') === 'healthy' ? [] : node,
-    );
+    return healthy.flatMap(([node]) => {
+      const { health } = states.get(node) ?? {};
+      return health === 'unhealthy' || (includesStarting && health === 'starting') ? node : [];
+    });
   }
 
   /** Describes a container that has exited, and that stays down. */
