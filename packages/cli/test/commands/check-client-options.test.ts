@@ -57,7 +57,7 @@ it('masks a secret in client.log that is split between two chunks', () => {
   expect(readFileSync(join(dir, 'client.log'), 'utf8')).toBe('a\nb (not shown)\nc (not shown)');
 });
 
-it('replays every probe with its password, and the rate that the run had', () => {
+it('replays every probe with its password, and a rate only if the user has set one', () => {
   const params = { seed: 1, timeMs: 1_000, clients: 2, rate: undefined, schedule: undefined };
   const replay = (flags: Partial<CheckFlags>, rate?: number, unit?: string): string => {
     const read = readServiceParams({ ...params, rate }, flags as CheckFlags);
@@ -66,7 +66,7 @@ it('replays every probe with its password, and the rate that the run had', () =>
   const probe = ['http://me:pw@web/?a&b', 'http://api/'];
 
   expect(replay({ probe })).toBe(
-    `2 --probe 'http://me:pw@web/?a&b' --probe http://api/ --seed 1 --clients 2 --rate 20`,
+    `2 --probe 'http://me:pw@web/?a&b' --probe http://api/ --seed 1 --clients 2`,
   );
   expect(replay({ probe, recoveryTime: '9s' }, 5, 'db')).toMatch(
     / --unit db .* --rate 5 --recovery-time 9000ms$/,

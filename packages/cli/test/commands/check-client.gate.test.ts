@@ -26,12 +26,13 @@ require('node:http').createServer(({ url }, response) => {
   response.end(JSON.stringify(url === '/' ? ids : null));
 }).listen(8000, process.env.HOST);`;
 
+// The feature tells Corral that the service has no queue, so that a missing write is soon called lost.
 const client = `import { createInterface } from 'node:readline';
 for await (const line of createInterface(process.stdin)) {
   const { id, value = '', node, addresses } = JSON.parse(line);
   const response = await fetch('http://' + addresses[node][8000] + '/' + value)
     .then((response) => response.json())
-    .then((value) => ({ type: 'ok', value }), () => ({ type: 'unknown' }));
+    .then((value) => ({ type: 'ok', value, features: ['no-primary'] }), () => ({ type: 'unknown' }));
   console.log(JSON.stringify({ id, ...response }));
 }`;
 
@@ -148,7 +149,10 @@ it('never resets a named cluster, on which the library can replay the schedule',
   await expect(cluster.runFaults({ seed: 0.5 })).rejects.toThrow('a whole number');
   await load.start();
   await expect(cluster.runFaults({ unit: 'db' })).rejects.toThrow('your units: app.service');
-  const report = await cluster.runFaults({ schedule: join(home, 'named/schedule.json') });
+  const report = await cluster.runFaults({
+    schedule: join(home, 'named/schedule.json'),
+    recoveryMs: 10_000,
+  });
 
   expect(failed.stdout, failed.stderr).toMatch(/^FAIL .*\n smallest schedule +not searched/);
   expect(existsSync(join(home, 'named/smallest'))).toBe(false);

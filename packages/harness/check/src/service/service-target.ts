@@ -304,10 +304,7 @@ export class ServiceTarget implements Target {
   get #isReplicatedStore(): boolean {
     const { services, clientNodes } = this.layout;
     const isDeclared =
-      this.hasNoPrimary ||
-      this.clients.some(
-        ({ [probe]: { findPrimary, readCopy } }) => (findPrimary ?? readCopy) !== undefined,
-      );
+      this.hasNoPrimary || this.clients.some((workload) => workload[probe].findPrimary);
     const isOneService = services.length === 1 && clientNodes.length > 1;
     return !hasOtherServices(this.layout) && (isDeclared || isOneService);
   }
