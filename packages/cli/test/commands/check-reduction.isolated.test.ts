@@ -1,10 +1,11 @@
 // Tests how `corral check run` reduces a failure of etcd, on a fake cluster that every `kill` corrupts.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { noFacts } from '@corral/check/check';
 import type { Schedule } from '@corral/cluster';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { describeSearch } from '../../src/commands/check/reduction.js';
-import { summarizeRuns } from '../../src/commands/check/repetition.js';
+import { addEarlierRuns } from '../../src/commands/check/repetition.js';
 import { evaluateEtcdOutcome } from '../../src/commands/check/results.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
 import { createTempHome, runInProcess } from '../run-cli.js';
@@ -32,8 +33,11 @@ function runSchedule(schedule: Schedule): Promise<CheckOutcome> {
     ...emptyOutcome,
     apis: ['v2', 'v3'] as const,
     histories: [writeAndRead('x'), writeAndRead(kinds.includes('kill') ? 'y' : 'x')],
-    faults: Object.fromEntries(kinds.map((kind) => [kind, 1])),
-    rounds: { ...emptyOutcome.rounds, schedule },
+    rounds: {
+      ...emptyOutcome.rounds,
+      schedule,
+      faults: Object.fromEntries(kinds.map((kind) => [kind, 1])),
+    },
   };
   return Promise.resolve(evaluateEtcdOutcome(outcome, 1));
 }
@@ -97,10 +101,15 @@ it.each([
 });
 
 it('reports the exits and manual recoveries of earlier runs', () => {
-  const runs = [{ unexpectedExits: 'a' }, { manualRecoveries: 'b' }, { unexpectedExits: 'c' }];
+  const exit = (text: string) => ({ kind: 'unexpected-exit', text }) as const;
+  const earlierRuns = [
+    { ...noFacts, notes: [exit('a'), { kind: 'no-fault' } as const] },
+    { ...noFacts, notes: [{ kind: 'manual-recovery', text: 'b' } as const] },
+  ];
 
-  expect(summarizeRuns(runs, true)).toMatchObject({
-    unexpectedExits: 'a (saved in run-1); c',
-    manualRecoveries: 'b (saved in run-2)',
-  });
+  expect(addEarlierRuns({ ...noFacts, notes: [exit('c')] }, earlierRuns, true).notes).toEqual([
+    exit('a (saved in run-1)'),
+    { kind: 'manual-recovery', text: 'b (saved in run-2)' },
+    exit('c'),
+  ]);
 });

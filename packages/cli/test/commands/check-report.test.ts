@@ -78,14 +78,16 @@ async function report(
   const json = JSON.parse(jsonRun.stdout) as { readonly page: string };
   const [headline, ...rows] = stdout.trimEnd().split('\n');
   const page = readFileSync(join(home, json.page), 'utf8');
+  const [pageHeadline, ...headings] = [...page.matchAll(/<h1>(.*?)<\/h1>/g)].map(([, html = '']) =>
+    html.replace(/<.*?>/g, ''),
+  );
   return {
     code,
     headline,
     rows: Object.fromEntries(rows.map((row) => [row.slice(1, 31).trim(), row.slice(31)])),
     json,
-    headings: [...page.matchAll(/<h1>(.*?)<\/h1>/g)].map(([, html = '']) =>
-      html.replace(/<.*?>/g, ''),
-    ),
+    pageHeadline,
+    headings,
     hasTimeline: page.includes('Timeline of the whole run'),
   };
 }
@@ -112,6 +114,7 @@ describe('a register history', () => {
       headline: passHeadline,
       rows: { 'acknowledged writes lost': '0 of 2', linearizable: 'yes' },
       json: { verdict: 'pass', reason: null, linearizable: true, lost: 0, skippedChecks: [] },
+      pageHeadline: '✓ The history is linearizable, and no acknowledged write was lost',
       headings: ['✓ Linearizable'],
       hasTimeline: true,
     });
@@ -123,7 +126,7 @@ describe('a register history', () => {
       headline: 'FAIL  /a: client 2 read and got "1", but the key was "2" at that point',
       rows: { 'acknowledged writes lost': '1 of 2', linearizable: 'no' },
       json: { verdict: 'fail', linearizable: false, lost: 1, acknowledged: 2 },
-      headings: ['✗ Not linearizable: /a'],
+      headings: ['✗ An acknowledged write was lost: /a = 2', '✗ Not linearizable: /a'],
     });
   });
 
@@ -181,7 +184,8 @@ describe('a register history', () => {
         unread: 1,
         skippedChecks: [{ check: 'durability', reason }],
       },
-      headings: [`? ${reason}`, '✓ Linearizable'],
+      pageHeadline: `? ${reason}`,
+      headings: ['✓ Linearizable'],
     });
   });
 
@@ -195,7 +199,8 @@ describe('a register history', () => {
         'indeterminate writes': '1; requests that failed with no effect: 0',
       },
       json: { linearizable: null, unknown: 1 },
-      headings: ['? No write was acknowledged, so the history proves nothing', '? Undecided'],
+      pageHeadline: '? No write was acknowledged, so the history proves nothing',
+      headings: ['? Undecided'],
     });
   });
 
@@ -233,7 +238,9 @@ describe('watches and locks', () => {
         'locks and leases correct': 'not checked: no client acquired a lock',
       },
       json: { watch: null, locks: null },
-      headings: ['? No watcher saw an event', '? No client acquired a lock', '✓ Linearizable'],
+      pageHeadline: expect.stringMatching(
+        /watches were not checked; locks were not checked$/,
+      ) as string,
     });
   });
 
@@ -307,7 +314,7 @@ describe('an add and read history', () => {
   });
 });
 
-describe('the results of `corral check run`', () => {
+describe('results with the flat metadata of earlier releases', () => {
   const run = { tested: 'etcd', faults: 'kill 2', tookMs: 1_500, equalAfterMs: 0 };
   const etcdHeadline = 'PASS  etcd is linearizable in this run, and lost no acknowledged write';
 
@@ -332,7 +339,7 @@ describe('the results of `corral check run`', () => {
 
     expect(await report(indexedWriteAndRead, meta)).toMatchObject({
       headline: `${etcdHeadline}; no fault was injected; your services were not tested`,
-      rows: { 'not tested': 'app.service; test it' },
+      rows: { 'not tested': expect.stringMatching(/^app.service; .*--client/) as string },
       json: { notTested: 'app.service', advice: 'test it' },
     });
   });
@@ -352,19 +359,23 @@ describe('the results of `corral check run`', () => {
       { violation: 'n1 crashed', trouble: 'no log', troubleId: 'E_FAILED' },
       9,
       'FAIL  n1 crashed',
-      'unknown: no log',
-      '✗ No log',
+      'not checked',
+      '✗ N1 crashed',
     ],
   ])(
     'fail after %s, although the history is correct',
     async (_name, meta, code, headline, converged, heading) => {
-      const { headings, ...result } = await report(indexedWriteAndRead, {
+      const result = await report(indexedWriteAndRead, {
         tested: 'etcd',
         ...meta,
       });
 
-      expect(result).toMatchObject({ code, headline, rows: { 'members converged': converged } });
-      expect(headings).toContain(heading);
+      expect(result).toMatchObject({
+        code,
+        headline,
+        rows: { 'members converged': converged },
+        pageHeadline: heading,
+      });
     },
   );
 
@@ -399,5 +410,29 @@ describe('the results of `corral check run`', () => {
       rows: { 'acknowledged writes lost': '1 of 3', linearizable: 'no' },
       json: { page: 'h/v3/timeline.html' },
     });
+  });
+});
+
+describe('a saved report', () => {
+  const facts = { target: 'etcd', findings: [], gaps: [], rounds: [], notes: [], table: [] };
+
+  it('is undecided after a missed fault, on the page too', async () => {
+    const gaps = [{ kind: 'missed', subject: 'kill n1', reason: 'no process' }];
+
+    expect(await report(indexedWriteAndRead, { report: { ...facts, gaps } })).toMatchObject({
+      code: 1,
+      pageHeadline: '? Planned faults missed their targets: kill n1 (no process)',
+    });
+  });
+
+  it('is rejected if it has been damaged', async () => {
+    const home = createTempHome(onTestFinished);
+    const meta = { report: { ...facts, gaps: [{ kind: 'other' }] } };
+    writeFileSync(join(home, 'history.ndjson'), formatHistory(indexedWriteAndRead, meta));
+
+    const { code, stderr } = await runInProcess(['check', 'report', '.'], { home });
+
+    expect(stderr).toContain('line 1: invalid field report.gaps.0.kind');
+    expect(code).toBe(8);
   });
 });

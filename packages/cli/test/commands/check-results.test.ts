@@ -6,59 +6,79 @@ import {
   evaluateEtcdOutcome,
   reevaluateHistories,
   saveOutcome,
-  toCheckMetadata,
 } from '../../src/commands/check/results.js';
 import type { EtcdOutcome } from '../../src/commands/check/target.js';
 import { readCommit, version } from '../../src/context/version.js';
 import { createTempHome, runInProcess } from '../run-cli.js';
 import { emptyOutcome, writeAndRead } from './etcd-outcome.js';
 
-const metadata = {
-  tested: 'etcd',
-  workload: 'watch,lock',
-  seed: 7,
-  faults: 'none',
-  tookMs: 1_000,
-  repeat: 'corral check run',
+const round = {
+  restMs: 0,
+  holdMs: 1_000,
+  faults: [{ kind: 'kill', nodes: ['n1'], atMs: 0 }],
+} as const;
+const rounds = {
+  ...emptyOutcome.rounds,
+  injected: [round],
+  faults: { kill: 1 },
+  situations: ['a'],
 };
 
 it.each<[string, Partial<EtcdOutcome>, object]>([
-  ['no convergence, violation or service unless there was one', {}, {}],
-  ['the time until the members converged', { equalAfterMs: 0 }, { equalAfterMs: 0 }],
   [
-    'the faults that were injected, and those that were not',
-    { faults: { kill: 2, pause: 1 }, skippedFaults: ['slow', 'drop'] },
-    { faults: 'kill 2, pause 1 (no time left for slow and drop)' },
+    'a run without faults',
+    { equalAfterMs: 0, code: 'abc' },
+    {
+      verdict: 'passed',
+      notes: [{ kind: 'no-fault' }],
+      details: {
+        tested: 'etcd',
+        workload: 'watch,lock',
+        seed: 7,
+        faults: 'none',
+        tookMs: 1_000,
+        equalAfterMs: 0,
+        code: 'abc',
+      },
+    },
+  ],
+  [
+    'the rounds, and the one that failed',
+    { rounds, failedRound: 'round 1' },
+    {
+      notes: [],
+      rounds: [{ text: 'round 1: kill n1 for 1 s', hasFailed: true }],
+      details: { faults: 'kill 1', situations: 'a' },
+    },
   ],
   [
     'a failed recovery',
     { trouble: new ClusterError('E_TIMEOUT', 'no leader') },
-    { trouble: 'no leader', troubleId: 'E_TIMEOUT' },
+    { verdict: 'violation', findings: [{ kind: 'not-recovered', text: 'no leader' }] },
   ],
-  ['a single violation', { violations: ['n1 crashed'] }, { violation: 'n1 crashed' }],
-  ['each violation once', { violations: ['a', 'b', 'a'] }, { violation: 'a; b' }],
-  ['the round that failed', { failedRound: 'round 2' }, { failedRound: 'round 2' }],
-  ['that the cluster existed before', { isExisting: true }, { cluster: 'existing' }],
   [
-    'the situations of a default check',
-    { apis: ['v3'], rounds: { ...emptyOutcome.rounds, situations: ['compaction'] } },
-    { apis: 'v3', situations: 'compaction' },
-  ],
-  ['what was not covered', { notCovered: ['power loss'] }, { notCovered: 'power loss' }],
-  ['the APIs and the code', { apis: ['v2', 'v3'], code: 'abc' }, { apis: 'v2,v3', code: 'abc' }],
-  [
-    'the untested services, and how to test them',
-    { userUnits: ['app.service'] },
+    'an error of the host, which is no finding',
+    { trouble: new ClusterError('E_DISK_LOW', 'the disk is full') },
     {
-      notTested: 'app.service',
-      advice: expect.stringContaining('check-your-service.md') as string,
+      verdict: 'undecided',
+      findings: [],
+      gaps: [{ kind: 'unproven', reason: 'the disk is full' }],
     },
   ],
-])('records %s', (_name, changes, expected) => {
-  expect(toCheckMetadata({ ...emptyOutcome, ...changes }, 7)).toStrictEqual({
-    ...metadata,
-    ...expected,
-  });
+  [
+    'each violation once',
+    { violations: ['a', 'b', 'a'] },
+    { verdict: 'violation', findings: [{ kind: 'violation', text: 'a; b' }] },
+  ],
+])('reports %s, also after saving it', async (_name, changes, expected) => {
+  const dir = createTempHome(onTestFinished);
+  const histories = [writeAndRead('x')];
+  const outcome = evaluateEtcdOutcome({ ...emptyOutcome, histories, ...changes }, 7);
+
+  saveOutcome(dir, outcome, dir);
+
+  expect(outcome.result).toMatchObject(expected);
+  expect((await reevaluateHistories(dir)).report).toMatchObject(expected);
 });
 
 it.each([
@@ -67,11 +87,11 @@ it.each([
   ['x', 'y', 'violation', 'v3/timeline.html'],
 ])(
   'evaluates the history of each API, also after saving it (v2 reads %s, v3 reads %s)',
-  async (v2, v3, verdict, report) => {
+  async (v2, v3, verdict, page) => {
     const dir = createTempHome(onTestFinished);
     const histories = [writeAndRead(v2), writeAndRead(v3)];
     const outcome = evaluateEtcdOutcome({ ...emptyOutcome, histories, apis: ['v2', 'v3'] }, 7);
-    const expected = { result: { verdict, acknowledged: 2 }, report };
+    const expected = { report: { verdict, acknowledged: 2 }, page };
 
     expect(saveOutcome(dir, outcome, dir)).toMatchObject(expected);
     expect(await reevaluateHistories(dir)).toMatchObject(expected);
@@ -83,7 +103,7 @@ it("saves Corral's version and commit, which the report shows", async () => {
   const histories = [writeAndRead('x')];
   saveOutcome(dir, evaluateEtcdOutcome({ ...emptyOutcome, histories }, 7), dir);
 
-  const { metadata: saved } = await reevaluateHistories(dir);
+  const saved = (await reevaluateHistories(dir)).report.details;
   const { stdout } = await runInProcess(['check', 'report', dir], { home: dir });
 
   expect([saved.corral, saved.commit]).toEqual([version(), readCommit()]);
@@ -96,13 +116,11 @@ it("saves Corral's version with the history of the second API too", async () => 
   const histories = [writeAndRead('x'), writeAndRead('x')];
   saveOutcome(dir, evaluateEtcdOutcome({ ...emptyOutcome, histories, apis: ['v2', 'v3'] }, 7), dir);
 
-  expect((await reevaluateHistories(`${dir}/v3`)).metadata.corral).toBe(version());
+  expect((await reevaluateHistories(`${dir}/v3`)).report.details.corral).toBe(version());
 });
 
 it('leaves out nothing on a cluster without services or other members', () => {
-  const scope = describeScope({ nodes: [{}] }, { expectsExits: false, notCovered: [] });
-
-  expect(scope).toEqual({ notCovered: [], userUnits: [] });
+  expect(describeScope({ nodes: [{}] }, false)).toEqual({ gaps: [], notes: [] });
 });
 
 it('names the services of all nodes, and the crashes and members that are not checked', () => {
@@ -119,12 +137,11 @@ it('names the services of all nodes, and the crashes and members that are not ch
     ],
   };
 
-  expect(describeScope(status, { expectsExits: true, notCovered: ['power loss'] })).toEqual({
-    userUnits: ['app.service', 'db.service'],
-    notCovered: [
-      'power loss',
-      'crashes (a member exits on purpose if its disk fails)',
-      'the data of extra and b2 (on no node)',
+  expect(describeScope(status, true)).toEqual({
+    notes: [{ kind: 'untested', names: ['app.service', 'db.service'] }],
+    gaps: [
+      { kind: 'limit', subject: 'crashes', reason: 'a member exits on purpose if its disk fails' },
+      { kind: 'limit', subject: 'the data of extra and b2', reason: 'on no node' },
     ],
   });
 });

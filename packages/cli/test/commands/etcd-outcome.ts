@@ -20,7 +20,6 @@ export const emptyOutcome: EtcdOutcome = {
   },
   failedRound: undefined,
   faults: {},
-  skippedFaults: [],
   tookMs: 1_000.4,
   equalAfterMs: undefined,
   trouble: undefined,

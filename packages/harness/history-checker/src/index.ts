@@ -32,7 +32,7 @@ export type { HistoryFile, HistoryMetadata } from './formats/ndjson.js';
 // HTML visualization
 export { escapeHtml } from './visualization/escape.js';
 export { htmlPage } from './visualization/html.js';
-export { renderHistory, renderProbes } from './visualization/page.js';
+export { renderHistory } from './visualization/page.js';
 export { describeAction, describeOutcome, writtenIndex } from './history/describe.js';
 export { checkDurability } from './checkers/durability.js';
 export { checkSet } from './checkers/set.js';

@@ -19,8 +19,8 @@ import {
   writeLogs,
 } from '@corral/cluster/check';
 import type { CheckFaultKind, CheckOptions, DefaultCheckOptions } from '@corral/cluster/check';
-import { chooseSettings } from '@corral/check/check';
-import type { CheckSettings, Schedule } from '@corral/check/check';
+import { chooseSettings, toLimit } from '@corral/check/check';
+import type { CheckSettings, RunFacts, Schedule } from '@corral/check/check';
 import { allCheckFaultKinds } from '@corral/check/faults';
 import { parseOptions, pickOptions, toArguments } from '@corral/cluster/options';
 import type { Context } from '../../context/context.js';
@@ -64,7 +64,7 @@ type CheckSetup = Pick<Context, 'environment'> & {
   readonly settings: CheckSettings | undefined;
 };
 
-/** The default time of the default check on a temporary cluster, which has more aimed rounds. */
+/** The default time of the default check if it may lose the quorum, because it then has more aimed rounds. */
 const fullCheckMs = 45_000;
 
 export async function createCorralTarget(
@@ -94,7 +94,12 @@ export async function createCorralTarget(
   const isFresh = boot !== undefined;
   let { cluster } = opened;
   addClusterSecrets(redactor, cluster.plan);
-  if (isDefault && isFresh && flags.time === undefined) params.timeMs = fullCheckMs;
+  // Without --time, every planned round runs.
+  if (flags.time === undefined) {
+    const hasAllRounds = isDefault && (isFresh || params.loseQuorum);
+    const neededMs = hasAllRounds ? fullCheckMs : durationForAllKindsMs(faults);
+    params.timeMs = Math.max(params.timeMs, neededMs);
+  }
   const setup = { flags, environment, isFresh, settings };
   return {
     run() {
@@ -126,7 +131,10 @@ export async function createCorralTarget(
           () => undefined,
         );
       }),
-    writeLogs: (dir) => writeLogs(dir, cluster, environment),
+    writeLogs: (dir) =>
+      writeLogs(dir, cluster, environment).catch((error: unknown) =>
+        printErr(context, `warning: cannot save the logs of etcd: ${errorMessage(error)}\n`),
+      ),
     async close() {
       if (isFresh) await cluster.down();
     },
@@ -173,13 +181,14 @@ async function checkCluster(
   const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
   const violations = [...(run.violations ?? []), ...crashes];
   const ignoresSettings = options.schedule?.settings !== undefined && settings === undefined;
-  const notCovered = [
-    ...(run.notCovered ?? []),
+  const scope = describeScope(status, expectsExits);
+  const gaps = [
+    ...(run.gaps ?? []),
     ...(ignoresSettings
-      ? ["the schedule's settings (they need the default check with --fresh)"]
+      ? [toLimit("the schedule's settings", 'they need the default check with --fresh')]
       : []),
+    ...scope.gaps,
   ];
-  const scope = describeScope(status, { expectsExits, notCovered });
   const { version: scheduleVersion, rounds } = run.rounds.schedule;
   const schedule = { version: scheduleVersion, ...(settings && { settings }), rounds };
   const faultOption = isDefault ? '' : ` --faults ${faults.join(',') || 'none'}`;
@@ -191,13 +200,13 @@ async function checkCluster(
   return evaluateEtcdOutcome(
     {
       ...run,
-      ...scope,
       ...commands,
       rounds: { ...run.rounds, schedule },
       trouble,
       violations,
       code: testedCode,
-      isExisting: isDefault && !isFresh,
+      gaps,
+      notes: isDefault && !isFresh ? [...scope.notes, { kind: 'existing-cluster' }] : scope.notes,
     },
     options.seed,
   );
@@ -207,10 +216,7 @@ function failsDisk(fault: Schedule['rounds'][number]['faults'][number]): boolean
   return fault.kind === 'disk' && (fault.full === true || fault.error === true);
 }
 
-/**
- * Lists what the check did not test on this cluster. The result has the entries of `run.notCovered`, any
- * further gaps in the coverage, and the names of the user's units.
- */
+/** Lists what the check did not test on this cluster. */
 export function describeScope(
   {
     nodes,
@@ -219,17 +225,16 @@ export function describeScope(
     readonly nodes: readonly Pick<ClusterStatus['nodes'][number], 'userUnits'>[];
     readonly otherMembers?: readonly { readonly id: string; readonly name: string }[];
   },
-  run: { readonly expectsExits: boolean; readonly notCovered: readonly string[] },
-): Pick<EtcdOutcome, 'notCovered' | 'userUnits'> {
+  expectsExits: boolean,
+): Pick<RunFacts, 'gaps' | 'notes'> {
   const otherMemberNames = otherMembers.map(({ name, id }) => name || id);
   const unitNames = nodes.flatMap(({ userUnits = [] }) => userUnits.map(({ name }) => name));
   return {
-    notCovered: [
-      ...run.notCovered,
-      ...(run.expectsExits ? ['crashes (a member exits on purpose if its disk fails)'] : []),
+    gaps: [
+      ...(expectsExits ? [toLimit('crashes', 'a member exits on purpose if its disk fails')] : []),
       ...describeUncomparedMembers(otherMemberNames, 'on no node'),
     ],
-    userUnits: [...new Set(unitNames)],
+    notes: unitNames.length === 0 ? [] : [{ kind: 'untested', names: [...new Set(unitNames)] }],
   };
 }
 
@@ -256,7 +261,6 @@ async function runDefault(
     histories: [...run.histories.values()],
     apis: [...run.histories.keys()],
     workload: run.histories.has('v3') ? ['watch', 'lock'] : ['watch'],
-    skippedFaults: [],
     command: 'corral check run',
   };
 }
@@ -276,11 +280,10 @@ async function runCustomCheck(
   return {
     ...run,
     histories: [run.history],
-    notCovered: run.rounds.notCovered,
     workload,
-    skippedFaults: faults.filter(
-      (kind) => options.schedule === undefined && run.faults[kind] === undefined,
-    ),
+    gaps: faults
+      .filter((kind) => options.schedule === undefined && run.faults[kind] === undefined)
+      .map((subject) => ({ kind: 'out-of-time', subject, reason: 'did not run' })),
     command: `corral check run --workload ${workload.join(',')}` satisfies Remedy,
   };
 }

@@ -1,6 +1,7 @@
 // Checks an external cluster. Only the user's `--nemesis` command injects faults.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { toLimit } from '@corral/check/check';
 import { checkEndpoints } from '@corral/cluster/check';
 import type { ExternalCheckInfo } from '@corral/cluster/check';
 import { shellQuote, withUserPath } from '@corral/kit';
@@ -90,10 +91,8 @@ export async function createExternalTarget(
         ...run,
         histories: [run.history],
         workload,
-        skippedFaults: [],
-        notCovered: [
-          ...run.rounds.notCovered,
-          'crashes (the logs of an external cluster are not read)',
+        gaps: [
+          toLimit('crashes', 'the logs of an external cluster are not read'),
           ...describeUncomparedMembers(clusterInfo?.unasked ?? [], 'not in --endpoints'),
         ],
         replayCommand,

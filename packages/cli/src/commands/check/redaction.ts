@@ -1,10 +1,13 @@
 // Masks the secrets in everything that a check prints or saves. The requests in a history, and the values that were
 // read, stay as they are, because the checkers compare them.
+import type { HistoryResult, RunFacts } from '@corral/check/check';
 import { Redactor, isSecretName, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import type { CheckFlags, CheckOutcome } from './target.js';
 
 const shellWordPattern = /(?:'[^']*'|\\.|[^\s'\\])+/gs;
+/** These fields have fixed values, which a secret that happens to equal one must not change. */
+const enumKeys = new Set(['kind', 'target', 'failedRequests']);
 
 /** Starts with the secrets of the command line and the environment. A target adds those of its cluster. */
 export function createCheckRedactor(flags: CheckFlags, { environment }: Context): Redactor {
@@ -20,32 +23,28 @@ export function withRedactedStderr(context: Context, redactor: Redactor): Contex
   return { ...context, streams: { stdout, stderr: (text) => stderr(redactor.redact(text)) } };
 }
 
+/** Masks the parts and the facts, from which the saved report is made. */
 export function redactOutcome(
   outcome: CheckOutcome,
   redactor: Redactor,
   environment: Context['environment'],
 ): CheckOutcome {
-  const { repeat, faultTable, ...metadata } = outcome.metadata;
+  const redactValue = (key: string, value: unknown): unknown => {
+    if (typeof value !== 'string' || enumKeys.has(key)) return value;
+    return key === 'repeat' ? redactCommand(value, redactor, environment) : redactor.redact(value);
+  };
   return {
     ...outcome,
-    result: redactResult(outcome.result, redactor),
     parts: outcome.parts.map(({ history, result }) => ({
       history: redactHistory(history, redactor),
       result: redactResult(result, redactor),
     })),
-    metadata: {
-      ...outcome.metadata,
-      ...redactor.redactStrings(metadata),
-      ...(faultTable && {
-        faultTable: JSON.stringify(redactor.redactStrings<unknown>(JSON.parse(faultTable))),
-      }),
-      ...(repeat && { repeat: redactCommand(repeat, redactor, environment) }),
-    },
+    facts: JSON.parse(JSON.stringify(outcome.facts, redactValue)) as RunFacts,
     replayCommand: redactCommand(outcome.replayCommand, redactor, environment),
   };
 }
 
-function redactResult(result: CheckOutcome['result'], redactor: Redactor): CheckOutcome['result'] {
+function redactResult(result: HistoryResult, redactor: Redactor): HistoryResult {
   const { gap, set, skippedChecks } = result;
   return {
     ...result,

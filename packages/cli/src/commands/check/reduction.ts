@@ -1,12 +1,11 @@
 // Searches for the smallest schedule of a failed check, if the command line allows that, and describes the result.
-import { describeRounds, findSmallestSchedule } from '@corral/check/check';
+import { describeHeadline, describeRounds, findSmallestSchedule } from '@corral/check/check';
 import type { ShrinkResult } from '@corral/check/check';
 import { errorMessage, pluralize } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { readDuration } from '../../options/options.js';
 import type { ProgressReporter } from '../../render/progress.js';
-import { verdictReason } from '../../render/verdict.js';
 import { isServiceCheck } from './target.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
@@ -31,9 +30,10 @@ export async function reduceFailure(
   }: { readonly flags: CheckFlags; readonly budgetMs: number; readonly progress: ProgressReporter },
   context: Context,
 ): Promise<Reduction | undefined> {
-  const { result, metadata, anomalies, shortRecoveryMs } = outcome;
+  const { result, anomalies, shortRecoveryMs } = outcome;
   const { signal } = context;
-  if (anomalies.length === 0 || metadata.faults === 'none' || signal.aborted) return undefined;
+  const hasNoFault = result.notes.some(({ kind }) => kind === 'no-fault');
+  if (anomalies.length === 0 || hasNoFault || signal.aborted) return undefined;
   if (budgetMs === 0)
     return rerun !== undefined && (flags.shrinkTime ?? flags.schedule) === undefined
       ? { text: 'not searched: to search, run repro.sh with --shrink-time 3m' }
@@ -43,7 +43,7 @@ export async function reduceFailure(
   if (flags.quiet !== true)
     printErr(
       context,
-      `found: ${verdictReason(result, metadata)}\nsearching for the smallest schedule for up to ${budgetMs / 1_000} s; Ctrl-C keeps the result so far\n`,
+      `found: ${describeHeadline(result)}\nsearching for the smallest schedule for up to ${budgetMs / 1_000} s; Ctrl-C keeps the result so far\n`,
     );
   const search = await findSmallestSchedule(rerun, outcome, {
     budgetMs,

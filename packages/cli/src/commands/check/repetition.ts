@@ -1,7 +1,8 @@
 // Keeps the earlier runs of `--repeat` apart, and summarizes them in the last run's report.
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CheckMetadata } from '../../render/verdict.js';
+import type { RunFacts } from '@corral/check/check';
+import { withDetails } from './results.js';
 
 export function toRunDirName(run: number): string {
   return `run-${run}`;
@@ -14,19 +15,21 @@ export function moveProgramLogs(dir: string, runDir: string): void {
 }
 
 /** An exit or a manual recovery in any run must show, although that run has passed. */
-export function summarizeRuns(runs: readonly CheckMetadata[], hasPassed: boolean): CheckMetadata {
-  const merge = (key: 'unexpectedExits' | 'manualRecoveries'): CheckMetadata => {
-    const texts = runs.flatMap(({ [key]: text }, i) =>
-      text === undefined || i === runs.length - 1
-        ? (text ?? [])
-        : `${text} (saved in ${toRunDirName(i + 1)})`,
-    );
-    return texts.length === 0 ? {} : { [key]: texts.join('; ') };
-  };
-  return {
-    runs: runs.length,
-    passedRuns: hasPassed ? runs.length : runs.length - 1,
-    ...merge('unexpectedExits'),
-    ...merge('manualRecoveries'),
-  };
+export function addEarlierRuns(
+  facts: RunFacts,
+  earlierRuns: readonly RunFacts[],
+  hasPassed: boolean,
+): RunFacts {
+  const earlierNotes = earlierRuns.flatMap(({ notes }, i) =>
+    notes.flatMap((note) =>
+      note.kind === 'unexpected-exit' || note.kind === 'manual-recovery'
+        ? { ...note, text: `${note.text} (saved in ${toRunDirName(i + 1)})` }
+        : [],
+    ),
+  );
+  const runs = earlierRuns.length + 1;
+  return withDetails(
+    { ...facts, notes: [...earlierNotes, ...facts.notes] },
+    { runs, passedRuns: hasPassed ? runs : runs - 1 },
+  );
 }

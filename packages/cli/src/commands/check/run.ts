@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { join, relative, resolve } from 'node:path';
 import { readSchedule } from '@corral/check/check';
+import type { RunFacts } from '@corral/check/check';
 import { apiNames } from '@corral/cluster';
 import { v3Workloads, workloadNames } from '@corral/cluster/check';
 import type { Redactor } from '@corral/kit';
@@ -10,8 +11,8 @@ import type { Context } from '../../context/context.js';
 import { printErr, printOut } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
-import type { CheckMetadata } from '../../render/verdict.js';
+import { toVerdictJson } from '../../render/verdict-json.js';
+import { verdictExitCode, renderVerdict } from '../../render/verdict.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { readDuration, readChoice, createProgress, readInteger } from '../../options/options.js';
@@ -21,10 +22,10 @@ import { createCorralTarget } from './corral-target.js';
 import { listIgnoredOptions } from './ignored-options.js';
 import { createCheckRedactor, redactOutcome, withRedactedStderr } from './redaction.js';
 import { readShrinkTime, reduceFailure } from './reduction.js';
-import { moveProgramLogs, summarizeRuns, toRunDirName } from './repetition.js';
+import { addEarlierRuns, moveProgramLogs, toRunDirName } from './repetition.js';
 import { claimOutput } from './results-claim.js';
-import { reevaluateHistories, saveOutcome } from './results.js';
-import type { Evaluation } from './results.js';
+import { reevaluateHistories, saveOutcome, withDetails } from './results.js';
+import type { SavedReport } from './results.js';
 import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
 import { createServiceTarget } from './service-target.js';
 import { isServiceCheck } from './target.js';
@@ -73,7 +74,7 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
   const { dir } = claim;
   const save = (path: string, outcome: CheckOutcome, replay?: Parameters<typeof saveOutcome>[3]) =>
     saveOutcome(path, redactOutcome(outcome, redactor, environment), cwd, replay);
-  const runs: CheckMetadata[] = [];
+  const earlierRuns: RunFacts[] = [];
   for (let run = 1; ; run += 1) {
     if (runsMax > 1 && flags.quiet !== true)
       printErr(context, `run ${run} of at most ${runsMax}\n`);
@@ -87,17 +88,15 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
       // Close the progress display before printing the verdict, because closing it reports a recovery
       // that never finished.
       progress.close();
-      const exitCode = verdictExitCode(outcome.result, outcome.metadata);
+      const exitCode = verdictExitCode(outcome.result);
       const isLast = exitCode !== 0 || run === runsMax || signal.aborted;
       const runDir = isLast ? dir : join(dir, toRunDirName(run));
-      runs.push(outcome.metadata);
       if (isLast && runsMax > 1)
-        outcome = withMetadata(outcome, summarizeRuns(runs, exitCode === 0));
+        outcome = { ...outcome, facts: addEarlierRuns(outcome.facts, earlierRuns, exitCode === 0) };
+      earlierRuns.push(outcome.facts);
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
       let saved = save(runDir, outcome);
-      const { unexpectedExits, manualRecoveries } = outcome.metadata;
-      if (exitCode !== 0 || (unexpectedExits ?? manualRecoveries) !== undefined)
-        await target.writeLogs?.(runDir);
+      await target.writeLogs?.(runDir);
       if (!isLast) {
         moveProgramLogs(dir, runDir);
         continue;
@@ -113,7 +112,8 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
         if (reliability !== undefined)
           save(join(dir, 'smallest'), reliability.evidence, { reliability });
         const replay = reliability && { reliability, schedulePath: 'smallest/schedule.json' };
-        saved = save(dir, withMetadata(outcome, { smallest: text }), replay);
+        const facts = withDetails(outcome.facts, { smallest: text });
+        saved = save(dir, { ...outcome, facts }, replay);
       }
       const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
       await printVerdict(saved, shownDir, format, context, flags);
@@ -123,10 +123,6 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
       await target?.close?.();
     }
   }
-}
-
-function withMetadata(outcome: CheckOutcome, metadata: CheckMetadata): CheckOutcome {
-  return { ...outcome, metadata: { ...outcome.metadata, ...metadata } };
 }
 
 function createTarget(
@@ -156,20 +152,20 @@ export async function runCheckReport(
   const dir = resolve(context.folder, dirArg);
   const saved = await reevaluateHistories(dir);
   await printVerdict(saved, dirArg, format, context, flags);
-  exit(verdictExitCode(saved.result, saved.metadata));
+  exit(verdictExitCode(saved.report));
 }
 
 async function printVerdict(
-  { result, metadata, report }: Evaluation & { readonly metadata: CheckMetadata },
+  { report, page }: SavedReport,
   dir: string,
   format: ResultFormat,
   context: Context,
-  { verbose }: CommonOptions,
+  { verbose: isVerbose = false }: CommonOptions,
 ): Promise<void> {
-  const reportPath = `${dir}/${report}`;
+  const pagePath = `${dir}/${page}`;
   if (format === 'table')
-    printOut(context, renderVerdict(result, metadata, reportPath, context, dir, verbose));
-  else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
+    printOut(context, renderVerdict(report, { dir, pagePath, isVerbose }, context));
+  else await printObject(context, format, toVerdictJson(report, pagePath));
 }
 
 /** Parses `--workload` and `--api`. A workload that needs the v3 API implies `--api v3`. */

@@ -1,6 +1,8 @@
 // Checks the user's own service, with their `--client` program or with probes.
 import { join } from 'node:path';
+import { createReport } from '@corral/check/check';
 import {
+  collectServiceFacts,
   formatProbe,
   formatUnitFailure,
   listGroups,
@@ -23,12 +25,11 @@ import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printNotice } from '../../render/progress.js';
 import { openProgramLogs } from './client-log.js';
-import { describeMissingEvidence } from './missing-evidence.js';
+import { withDetails } from './results.js';
 import { prepareServiceHost } from './service-cluster.js';
 import type { ServiceHost } from './service-cluster.js';
 import { formatServiceOptions } from './service-options.js';
 import type { ServiceParams } from './service-options.js';
-import { toServiceMetadata } from './service-results.js';
 import type { CheckFlags, CheckOutcome, CheckOutput, CheckTarget } from './target.js';
 
 export async function createServiceTarget(
@@ -80,7 +81,7 @@ export async function createServiceTarget(
   const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, redactor, context);
   const replayOptions = [...formatServiceOptions(params, units, flags), ...host.arguments];
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
-    ...toServiceOutcome(run, { ...params, unit: service.layout.unit }),
+    ...toServiceOutcome(run, params, service.layout.unit, recover !== undefined, host),
     // With a recovery command, only the wait for late writes gets shorter.
     ...(recover && run.anomalies[0] !== 'lost' && { shortRecoveryMs: undefined }),
     clusterFile: host.clusterFile,
@@ -139,13 +140,23 @@ function validateRecoveryCommand(command: string, { folder: cwd, environment }: 
   requireRecoveryScript({ command, cwd, environment });
 }
 
-function toServiceOutcome(run: ServiceRun, params: ServiceParams & { readonly unit: string }) {
-  return {
-    ...run,
-    parts: [run],
-    lacksEvidence: describeMissingEvidence(run) !== undefined,
-    metadata: toServiceMetadata(run, { ...params, probes: params.probes.map(formatProbe) }),
-  };
+function toServiceOutcome(
+  run: ServiceRun,
+  { probes, workload, seed }: ServiceParams,
+  tested: string,
+  hasRecoveryCommand: boolean,
+  { cluster }: ServiceHost,
+) {
+  const target = probes.length === 0 ? 'client' : 'probes';
+  const containers = Object.fromEntries(
+    cluster.plan.nodes.map((node) => [node.name, node.compose]),
+  );
+  const facts = withDetails(collectServiceFacts(run, { target, hasRecoveryCommand, containers }), {
+    tested,
+    ...(target === 'client' ? { workload } : { probes: probes.map(formatProbe).join(' ') }),
+    seed,
+  });
+  return { ...run, parts: [run], facts, result: createReport(run.result, facts) };
 }
 
 function describeTargets(

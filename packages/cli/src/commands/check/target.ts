@@ -1,11 +1,20 @@
 // The interface between `corral check run` and its targets: etcd on a Corral cluster, an external etcd, and the
 // user's service.
-import type { EtcdRun, EvaluatedRun, Rerun, Schedule } from '@corral/check/check';
+import { toLimit } from '@corral/check/check';
+import type {
+  EvaluatedRun,
+  Gap,
+  HistoryResult,
+  Note,
+  ObservedEtcdRun,
+  Rerun,
+  RunFacts,
+  Schedule,
+} from '@corral/check/check';
 import type { ApiName } from '@corral/cluster';
 import type { CheckResult, CheckRun, WorkloadName } from '@corral/cluster/check';
 import type { Redactor } from '@corral/kit';
 import type { ProgressReporter } from '../../render/progress.js';
-import type { CheckMetadata } from '../../render/verdict.js';
 import type { CommonOptions } from '../../options/output-format.js';
 
 export type CheckFlags = CommonOptions & {
@@ -63,39 +72,32 @@ export type CheckParams = {
   readonly schedule: Schedule | undefined;
 };
 
-export type EtcdOutcome = Omit<EtcdRun, 'history' | 'directory'> & {
+export type EtcdOutcome = ObservedEtcdRun & {
   /** The recorded histories: one for each entry of `apis`, or a single history if `apis` is absent. */
   readonly histories: readonly CheckRun['history'][];
+  /** The result of the only history, if it is already known. */
+  readonly result?: HistoryResult;
   /** The etcd APIs that the clients used. Only the default check sets this field. */
   readonly apis?: readonly ApiName[];
-  /** The things that the check could not test. An entry includes the reason unless the reason is obvious. */
-  readonly notCovered?: readonly string[];
-  /** The names of the user's units on the cluster. A check sends no request to them. */
-  readonly userUnits?: readonly string[];
-  /** Violations that were detected outside the recorded histories, such as the crash of a member. */
-  readonly violations?: readonly string[];
-  /** How many responses of the default check's audited clients have been verified. */
-  readonly audited?: number;
+  readonly notes?: readonly Note[];
   readonly workload: readonly WorkloadName[];
   /** The command line that generates the same faults again. Undefined for a replay. */
   readonly reproduceCommand: string | undefined;
   readonly replayCommand: string;
-  /** The requested faults that were never injected. */
-  readonly skippedFaults: readonly string[];
   /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
-  /** Set if the default check did not boot its cluster, and therefore spared its data. */
-  readonly isExisting?: boolean;
+};
+
+export type CheckedHistory = {
+  readonly history: CheckRun['history'];
+  readonly result: HistoryResult;
 };
 
 export type CheckOutcome = EvaluatedRun & {
   readonly result: CheckResult;
-  /** The histories with their results, in the order of `metadata.apis`. */
-  readonly parts: readonly {
-    readonly history: CheckRun['history'];
-    readonly result: CheckResult;
-  }[];
-  readonly metadata: CheckMetadata;
+  /** The histories in the order of the details' `apis`. They and `facts` are what `result` is made of. */
+  readonly parts: readonly CheckedHistory[];
+  readonly facts: RunFacts;
   /** The command line that replays a schedule, once `--schedule FILE` is appended. */
   readonly replayCommand: string;
   /** The value of `--config`, or of the first `--compose`, in that command. */
@@ -137,12 +139,12 @@ export function formatSharedOptions(
   ];
 }
 
-/** Returns the entry of `notCovered` for members whose data is not compared, if there are any. */
+/** Returns the gap for members whose data is not compared, if there are any. */
 export function describeUncomparedMembers(
   names: readonly string[],
   reason: string,
-): readonly string[] {
-  return names.length === 0 ? [] : [`the data of ${joinWithAnd(names)} (${reason})`];
+): readonly Gap[] {
+  return names.length === 0 ? [] : [toLimit(`the data of ${joinWithAnd(names)}`, reason)];
 }
 
 /** Joins a list as in "kill, partition and pause". */

@@ -2,6 +2,8 @@
 import { Audit } from '../audit/audit.js';
 import type { AuditOptions } from '../audit/context.js';
 import { fixedClientSettings } from '../engine/settings.js';
+import { toLimit } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
 import type { ApiName } from '../store/store-apis.js';
 import { mayCompactContinually } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
@@ -19,11 +21,11 @@ type DefaultAuditOptions = Pick<ScheduleOptions, 'seed' | 'settings' | 'isRealEt
  */
 export const defaultCheckRate = 300;
 
-/** `gaps` are the entries of `notCovered` for what the audit has to leave out on this cluster. */
+/** `gaps` are what the audit has to leave out on this cluster. */
 export function createAudit(
   options: DefaultAuditOptions,
   hooks: Pick<AuditOptions, 'directory' | 'mayCompact' | 'onViolation'>,
-): { readonly audit: Audit; readonly gaps: readonly string[] } {
+): { readonly audit: Audit; readonly gaps: readonly Gap[] } {
   const { apis, settings, schedule, isRealEtcd = false, rate = defaultCheckRate } = options;
   const rounds = schedule?.rounds ?? [];
   const compacts =
@@ -44,11 +46,19 @@ export function createAudit(
   const gaps = [
     ...(isRealEtcd
       ? [
-          "the audit of v2 requests, progress notifications, lease responses and bulk requests (it is only for Corral's store)",
+          toLimit(
+            'the audit of v2 requests, progress notifications, lease responses and bulk requests',
+            "it is only for Corral's store",
+          ),
         ]
       : []),
     ...(shiftsClocks
-      ? ['the audit of v2 requests and of leases across elections (it needs correct clocks)']
+      ? [
+          toLimit(
+            'the audit of v2 requests and of leases across elections',
+            'it needs correct clocks',
+          ),
+        ]
       : []),
   ];
   return { audit, gaps };

@@ -13,6 +13,7 @@ import type { BreakableCluster } from './checked-cluster.js';
 import { createAudit, defaultCheckRate } from './default-audit.js';
 import { listSequences, planDefaultRounds, toNamedStep } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
+import type { ObservedEtcdRun } from './etcd-report.js';
 import { createEtcdTarget } from './etcd-target.js';
 import type { EtcdCluster } from './etcd-target.js';
 import { joinHistories, shiftToZero } from './histories.js';
@@ -20,7 +21,7 @@ import { FinalChecks } from './final-checks.js';
 import { monitorLeaders } from './leader-monitor.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
-import type { EtcdRun, PrepareTarget } from './run.js';
+import type { PrepareTarget } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
@@ -35,17 +36,12 @@ type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
     readonly proxies: readonly StoreAddress[];
   };
 
-export type DefaultCheckRun = Omit<EtcdRun, 'history' | 'directory'> & {
+export type DefaultCheckRun = Required<ObservedEtcdRun> & {
   /**
    * The recorded histories. Each etcd API has a separate history, because v2 and v3 number their writes
    * separately.
    */
   readonly histories: ReadonlyMap<ApiName, History>;
-  /** The violations that no history shows, such as a leader that does not step down. */
-  readonly violations: readonly string[];
-  readonly notCovered: readonly string[];
-  /** How many responses of the audited clients have been verified. */
-  readonly audited: number;
 };
 
 type DefaultCheckCluster = BreakableCluster &
@@ -158,7 +154,7 @@ export async function runDefaultCheck(
       ...run,
       histories: new Map(histories),
       violations: [...violations],
-      notCovered: [...run.rounds.notCovered, ...finalChecks.notCovered, ...gaps],
+      gaps: [...finalChecks.gaps, ...gaps],
       audited: audit.verifiedCount,
     };
   } finally {

@@ -1,5 +1,7 @@
 // The default check's tests of TTLs and leases, which span the whole run and are evaluated at its end.
 import { EtcdClient } from '@corral/etcd-client';
+import { toLimit } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
 import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
 import { compareMemberState, writeLongLivedState } from './member-state.js';
 import type { MemberStateOptions } from './member-state.js';
@@ -12,7 +14,7 @@ type FinalCheckOptions = MemberStateOptions & {
 };
 
 export class FinalChecks {
-  readonly notCovered: string[] = [];
+  readonly gaps: Gap[] = [];
   readonly #options: FinalCheckOptions;
   #v2: EtcdClient | undefined;
 
@@ -44,7 +46,7 @@ export class FinalChecks {
     const result = await compareMemberState(this.#options, cluster, withinMs, signal);
     if (result.kind === 'violation') onViolation(result.reason);
     if (result.kind === 'not-covered')
-      this.notCovered.push(`the members' leases and expiration times (${result.reason})`);
+      this.gaps.push(toLimit("the members' leases and expiration times", result.reason));
   }
 
   [Symbol.dispose](): void {

@@ -10,7 +10,7 @@ import type { RunnerTestCase } from 'vitest';
 import { shiftToZero } from './histories.js';
 import { historyFileName, writeResults } from '../report/results-dir.js';
 import { locateTestResults, seed } from './test-location.js';
-import { evaluateHistory } from '../report/report.js';
+import { noFacts } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
 
 /**
@@ -95,13 +95,8 @@ export class TestResults {
       this.#reportDirs.get(key) ?? (size === 0 ? this.dir : join(this.dir, `report-${size + 1}`));
     this.#reportDirs.set(key, dir);
     try {
-      const shifted = shiftToZero(history);
-      const reportPath = writeResults(dir, {
-        history: shifted,
-        judgement: result ?? evaluateHistory(shifted),
-        meta: { seed, testFailure: toHeadline(message) },
-        repeat: this.reproduceCommand,
-      });
+      const details = { seed, testFailure: toHeadline(message), repeat: this.reproduceCommand };
+      const reportPath = writeResults(dir, shiftToZero(history), { ...noFacts, details }, result);
       this.#savedCounts.set(history.operations, history.operations.length);
       return `\n  report     ${reportPath}\n  history    ${join(dir, historyFileName)}`;
     } catch (error) {

@@ -12,13 +12,8 @@ import { hasRecovered } from './recovery.js';
 import { seed } from './test-location.js';
 import { openTestResults } from './test-results.js';
 import { findTestOf, trackWorkloads } from './test-workloads.js';
-import {
-  describeLost,
-  describeUnread,
-  evaluateHistory,
-  explainFailure,
-  getCheckStatuses,
-} from '../report/report.js';
+import { describeLost, describeUnread, getCheckStatuses } from '../report/history-result.js';
+import { evaluateHistory, explainFailure } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
 
 /**

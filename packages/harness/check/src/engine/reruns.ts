@@ -10,8 +10,6 @@ import type { ShrinkOptions, ShrinkResult } from './shrink.js';
 
 export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'injected' | 'periods' | 'runError'> & {
   readonly result: { readonly verdict: string };
-  /** Set if a correct history proves nothing, for example because it has too few writes. */
-  readonly lacksEvidence?: boolean;
   /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
   readonly anomalies: readonly string[];
   /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */
@@ -110,8 +108,8 @@ function createRerunFactory<Run extends EvaluatedRun>(
     };
 }
 
-function isUndecided({ runError, result, lacksEvidence = false }: EvaluatedRun): boolean {
-  return runError !== undefined || result.verdict === 'undecided' || lacksEvidence;
+function isUndecided({ runError, result }: EvaluatedRun): boolean {
+  return runError !== undefined || result.verdict === 'undecided';
 }
 
 function describeOtherResult(run: EvaluatedRun): string {

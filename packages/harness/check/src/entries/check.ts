@@ -5,7 +5,7 @@ export {
   claimResultsDir,
   readResults,
   tryClaimResultsDir,
-  writeReport,
+  writePage,
   writeResults,
 } from '../report/results-dir.js';
 export type { CheckOptions } from '../check/options.js';
@@ -19,14 +19,28 @@ export {
   toRound,
 } from '../check/fault-schedule.js';
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
+export { describeGaps, isAboutData, toLimit } from '../report/facts.js';
+export type { Gap, Note, RunDetails, RunFacts } from '../report/facts.js';
+export { formatFaultTable } from '../report/fault-table.js';
 export {
+  describeBlamedRounds,
+  describeHeadline,
+  hasServiceLostWrites,
+  listOtherFindings,
+} from '../report/headline.js';
+export { checkProperties, getCheckStatuses, mergeResults } from '../report/history-result.js';
+export type { CheckStatus, HistoryResult } from '../report/history-result.js';
+export {
+  createReport,
+  describeMissingEvidence,
   evaluateHistory,
   evaluateProbes,
   explainFailure,
-  getCheckStatuses,
-  mergeResults,
+  noFacts,
 } from '../report/report.js';
-export type { CheckResult, CheckStatus } from '../report/report.js';
+export type { CheckResult } from '../report/report.js';
+export { addReport, collectEtcdFacts } from '../check/etcd-report.js';
+export type { ObservedEtcdRun, ReportedRun } from '../check/etcd-report.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
 // External clusters
@@ -58,11 +72,10 @@ export { recoveryTimeoutMs } from '../engine/target.js';
 export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js';
 export { findSmallestSchedule } from '../engine/reruns.js';
 export type { EvaluatedRun, Rerun } from '../engine/reruns.js';
-export { describeLastRound, planReplay, tooShortReason } from '../engine/runner.js';
+export { describeLastRound, planReplay } from '../engine/runner.js';
 export { describeRounds } from '../engine/schedule.js';
 export type { CheckSettings, Schedule } from '../engine/schedule.js';
 export type { ShrinkResult } from '../engine/shrink.js';
 export { compactHistory } from '../check/sequences/compaction.js';
 export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
 export { compareMemberState, writeLongLivedState } from '../check/member-state.js';
-export { formatFaultTable, parseFaultTable } from '../report/fault-table.js';

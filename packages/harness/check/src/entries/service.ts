@@ -17,7 +17,7 @@ export { runServiceCheck } from '../service/service-check.js';
 export type { ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
 export type { CheckedService } from '../service/workload-source.js';
 export { describeSlowness, measureCpuShare } from '../service/slow-service.js';
-export { describeSuspectedRounds } from '../service/suspected-rounds.js';
+export { collectServiceFacts } from '../service/service-report.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
 export {
   listFamilies,

@@ -4,6 +4,8 @@ import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
+import { addReport } from '../check/etcd-report.js';
+import type { ReportedRun } from '../check/etcd-report.js';
 import { waitForWrites } from '../check/etcd-target.js';
 import { planSeededFaults } from '../check/fault-schedule.js';
 import { runWorkloads } from '../check/run.js';
@@ -45,7 +47,7 @@ export type ExternalCheckInfo = ClusterInfo & {
   readonly rate: number;
 };
 
-export type ExternalCheckRun = EtcdRun & {
+export type ExternalCheckRun = ReportedRun & {
   /** The error that kept the check's keys from being deleted, or undefined if they were deleted. */
   readonly left: ClusterError | undefined;
 };
@@ -146,5 +148,5 @@ async function checkExternalCluster(
       cleanupError = error;
     });
   }
-  return { ...run, left: cleanupError };
+  return { ...addReport(run), left: cleanupError };
 }

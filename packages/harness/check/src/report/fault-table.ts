@@ -1,5 +1,5 @@
 // The table of a project's report, which has a row for each service and fault.
-import { formatSeconds, tryOrUndefined } from '@corral/kit';
+import { formatSeconds } from '@corral/kit';
 
 export type FaultRow = {
   /** Null if the fault was not injected. `note` then has the reason. */
@@ -19,12 +19,6 @@ export function toUntestedRow(service: string, fault: string, reason: string): F
   return { round: null, service, fault, ...measurements, note: `not tested: ${reason}` };
 }
 
-/** Parses the table as it is saved with a history. That file may have been edited, so invalid rows are left out. */
-export function parseFaultTable(json: unknown): readonly FaultRow[] {
-  const rows: unknown = tryOrUndefined((): unknown => JSON.parse(String(json)));
-  return Array.isArray(rows) ? rows.filter(isFaultRow) : [];
-}
-
 /** Returns the cells of the table with its header, or none if it has no rows. */
 export function formatFaultTable(rows: readonly FaultRow[]): readonly (readonly string[])[] {
   if (rows.length === 0) return [];
@@ -42,12 +36,4 @@ function describeFailures({ failedMs, failedRequests }: FaultRow): string {
   if (failedRequests === 'none') return 'none';
   const kind = failedRequests === 'all' ? '' : `, only ${failedRequests}`;
   return `for ${formatSeconds(failedMs ?? 0)}${kind}`;
-}
-
-function isFaultRow(value: unknown): value is FaultRow {
-  const { round, service, fault, failedMs, recoveryMs, note } = { ...(value as Partial<FaultRow>) };
-  return (
-    [service, fault, note].every((text) => typeof text === 'string') &&
-    [round, failedMs, recoveryMs].every((number) => number === null || typeof number === 'number')
-  );
 }

@@ -1,292 +1,106 @@
-// Checks a history for violations. `corral check`, its report and the test matchers all share this
-// result.
-import {
-  acknowledgedChanges,
-  checkDurability,
-  checkHistory,
-  checkLocks,
-  checkSet,
-  checkWatch,
-  findWriteGaps,
-  isWatched,
-  writtenIndex,
-} from '@corral/history-checker';
-import type {
-  History,
-  LockVerdict,
-  Operation,
-  SetVerdict,
-  Verdict,
-  WatchVerdict,
-  Watcher,
-  WriteGap,
-} from '@corral/history-checker';
+// The report of a check, and the only place that decides its verdict. The text, the JSON, the HTML page, the exit code
+// and the library only present this report.
+import type { History } from '@corral/history-checker';
+import { describeGaps, isAboutData } from './facts.js';
+import type { Finding, Gap, RunFacts } from './facts.js';
+import { checkProperties, getCheckStatuses } from './history-result.js';
+import type { CheckStatus, HistoryResult } from './history-result.js';
 
-type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
+/** `findings` and `gaps` include those of the history. The finding that explains the failure best comes first. */
+export type CheckResult = HistoryResult &
+  RunFacts & {
+    /**
+     * `violation` means that there is a finding, which may also be a failed recovery. `undecided` means that the run
+     * proves neither correctness nor a violation. It counts as a failure.
+     */
+    readonly verdict: 'passed' | 'violation' | 'undecided';
+  };
 
-/**
- * The result of checking one property. `skipped` is separate from `passed`, so that missing evidence cannot
- * be mistaken for a pass.
- */
-export type CheckStatus =
-  | { readonly kind: 'passed' }
-  | { readonly kind: 'violated'; readonly reason: string }
-  | { readonly kind: 'skipped'; readonly reason: string };
-
-/**
- * The status of each check, by name. A check that does not apply is absent, such as `locks` if no client
- * tried to take a lock.
- */
-type CheckStatuses = Readonly<
-  Record<'linearizability' | 'durability', CheckStatus> & Partial<Record<CheckName, CheckStatus>>
->;
-
-type SkippedCheck = { readonly check: CheckName; readonly reason: string };
-
-export type CheckResult = {
-  /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */
-  readonly verdict: 'passed' | 'violation' | 'undecided';
-  readonly linearizable: Verdict;
-  /** The verdict on the watch events. Undefined if the history has no watchers. */
-  readonly watch?: WatchVerdict;
-  /** The verdict on the locks. Undefined if no client took locks. */
-  readonly locks?: LockVerdict;
-  /** The verdict of a set workload (a workload with `add` and `read`). If present, it alone decides `verdict`. */
-  readonly set?: SetVerdict;
-  /** The acknowledged writes that the final reads did not find, and that no later write or delete replaced. */
-  readonly lost: readonly Operation[];
-  readonly acknowledged: number;
-  /** The number of acknowledged writes whose keys were not read afterward. These may have been lost. */
-  readonly unread: number;
-  /** The number of writes that got no response. */
-  readonly unknown: number;
-  /** The number of requests that no member accepted, plus reads that failed. */
-  readonly notTaken: number;
-  /** The longest period without an acknowledged write while clients were trying to write. */
-  readonly gap: WriteGap | undefined;
-  /**
-   * The checks that were skipped because the history lacks the data for them. The fields above prove nothing
-   * about a skipped check.
-   */
-  readonly skippedChecks?: readonly SkippedCheck[];
+/** The facts of a history that no run of a check has recorded. */
+export const noFacts: RunFacts = {
+  target: 'history',
+  findings: [],
+  gaps: [],
+  rounds: [],
+  notes: [],
+  table: [],
+  details: {},
 };
 
-type Findings = Omit<CheckResult, 'verdict'>;
-
-/**
- * All checks, in order of priority. If several are violated, the first is reported, because its reason
- * explains the failure best.
- */
-const checkNames: readonly CheckName[] = [
-  'set',
-  'linearizability',
-  'durability',
-  'watches',
-  'locks',
-];
-const noWritesReason = 'no write was acknowledged, so the history proves nothing';
-
-/** The requests of a probe have no values, so its history cannot be wrong. Only a failed recovery fails such a check. */
-export function evaluateProbes(history: History): CheckResult {
-  const result = evaluateHistory({ ...history, operations: [] });
-  const reason = 'probes check no data';
-  return {
-    ...result,
-    verdict: 'passed',
-    skippedChecks: (result.skippedChecks ?? []).map(({ check }) => ({ check, reason })),
-  };
-}
-
+/** Checks a history alone. It does not show whether the cluster recovered, as the `result` of a check does. */
 export function evaluateHistory(history: History): CheckResult {
-  const { operations, watchers, holds } = history;
-  const writes = operations.filter(({ action }) => action.kind !== 'get');
-  const acknowledged = writes.filter(({ outcome }) => outcome.kind === 'ok');
-  const set = history.set && checkSet(history);
-  const durability =
-    set === undefined
-      ? checkDurability(history)
-      : { lost: set.lost, unread: isLossUnknown(set) ? acknowledged.length : 0 };
-  const watch =
-    watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
-  return addVerdict({
-    linearizable: checkHistory(history),
-    ...(watch === undefined ? {} : { watch }),
-    ...(holds === undefined ? {} : { locks: checkLocks(history) }),
-    ...(set === undefined ? {} : { set }),
-    ...durability,
-    acknowledged: acknowledged.length,
-    unknown: writes.filter(({ outcome }) => outcome.kind === 'unknown').length,
-    notTaken: operations.filter(({ outcome }) => outcome.kind === 'not-taken').length,
-    gap: findWriteGaps(history, 1)[0],
-    skippedChecks: watchers === undefined ? [] : findMissingWatchEvidence(watchers, acknowledged),
-  });
+  return createReport(checkProperties(history), noFacts);
 }
 
-function findMissingWatchEvidence(
-  watchers: readonly Watcher[],
-  acknowledged: readonly Operation[],
-): readonly SkippedCheck[] {
-  if (watchers.every(({ changes }) => changes.length === 0))
-    return [{ check: 'watches', reason: 'no watcher saw an event' }];
-  // A write's index is needed to tell whether a watcher missed the write, so skip the check if one is
-  // missing.
-  const hasUnindexedChange = acknowledged.some(
-    (write) =>
-      writtenIndex(write) === 0 && watchers.some((watcher) => isWatched(watcher, write.key)),
-  );
-  return hasUnindexedChange
-    ? [{ check: 'watches', reason: 'writes to watched keys have no index' }]
-    : [];
+/** The requests of a probe have no values, so its history cannot be wrong. */
+export function evaluateProbes(history: History): CheckResult {
+  const result = checkProperties({ ...history, operations: [] });
+  const reason = 'probes check no data';
+  const skippedChecks = (result.skippedChecks ?? []).map(({ check }) => ({ check, reason }));
+  return createReport({ ...result, skippedChecks }, { ...noFacts, target: 'probes' });
 }
 
-/** Combines the results of two histories of one check. Each property gets the worse verdict. */
-export function mergeResults(a: CheckResult, b: CheckResult): CheckResult {
-  const watch =
-    a.watch?.kind === 'complete' && b.watch?.kind === 'complete'
-      ? {
-          ...a.watch,
-          changes: a.watch.changes + b.watch.changes,
-          watchers: a.watch.watchers + b.watch.watchers,
-        }
-      : pickWorse(a.watch, b.watch);
-  const locks = pickWorse(a.locks, b.locks);
-  return addVerdict({
-    linearizable: pickWorse(a.linearizable, b.linearizable) ?? a.linearizable,
-    ...(watch === undefined ? {} : { watch }),
-    ...(locks === undefined ? {} : { locks }),
-    lost: [...a.lost, ...b.lost],
-    acknowledged: a.acknowledged + b.acknowledged,
-    unread: a.unread + b.unread,
-    unknown: a.unknown + b.unknown,
-    notTaken: a.notTaken + b.notTaken,
-    gap: (b.gap?.milliseconds ?? 0) > (a.gap?.milliseconds ?? 0) ? b.gap : a.gap,
-    skippedChecks: [...(a.skippedChecks ?? []), ...(b.skippedChecks ?? [])],
-  });
+export function createReport(result: HistoryResult, facts: RunFacts): CheckResult {
+  const checksData = facts.target !== 'probes';
+  const findings = [
+    ...facts.findings.filter(isAboutData),
+    ...(checksData ? listFindings(result) : []),
+    ...facts.findings.filter((finding) => !isAboutData(finding)),
+  ];
+  // A run that has ended early lacks its final reads, and its own reason explains that better.
+  const hasEndedWell = findings.length === 0 && !facts.gaps.some(isDecisive);
+  const gaps = [...facts.gaps, ...(checksData && hasEndedWell ? listMissingEvidence(result) : [])];
+  return { ...result, ...facts, findings, gaps, verdict: decideVerdict(findings, gaps) };
 }
 
-function pickWorse<T extends { readonly kind: string }>(
-  a: T | undefined,
-  b: T | undefined,
-): T | undefined {
-  const find = (kind: string): T | undefined => [a, b].find((verdict) => verdict?.kind === kind);
-  return find('violation') ?? find('unknown') ?? a ?? b;
+/** A proved failure stands, whatever else the run has missed. */
+function decideVerdict(findings: readonly Finding[], gaps: readonly Gap[]): CheckResult['verdict'] {
+  if (findings.length > 0) return 'violation';
+  return gaps.some(isDecisive) ? 'undecided' : 'passed';
+}
+
+function isDecisive({ kind }: Gap): boolean {
+  return kind === 'missed' || kind === 'unproven';
 }
 
 /** Explains in one sentence what is wrong or unproven. Returns undefined if the check passed. */
-export function explainFailure(result: CheckResult): string | undefined {
-  return findFailure(getCheckStatuses(result))?.reason;
+export function explainFailure({
+  findings,
+  gaps,
+}: Pick<RunFacts, 'findings' | 'gaps'>): string | undefined {
+  return findings[0]?.text ?? describeMissingEvidence(gaps);
 }
 
-/**
- * Returns whether each check passed, was violated or was skipped. All reports use these statuses, because the
- * raw findings look the same for a check that passed and for a check that had no evidence.
- */
-export function getCheckStatuses(findings: Findings): CheckStatuses {
-  const { set, watch, locks, skippedChecks = [] } = findings;
-  const statuses = {
-    ...(set && { set: assessSet(set) }),
-    linearizability: assessLinearizability(findings),
-    durability: assessDurability(findings),
-    ...(watch && { watches: assessWatches(watch) }),
-    ...(locks && { locks: assessLocks(locks) }),
-  };
-  for (const { check, reason } of skippedChecks) {
-    if (statuses[check]?.kind === 'passed') statuses[check] = skipped(reason);
-  }
-  return statuses;
+/** Says why the gaps rule out a PASS, and what to do about it. Returns undefined if they do not. */
+export function describeMissingEvidence(gaps: readonly Gap[]): string | undefined {
+  const missed = gaps.filter(({ kind }) => kind === 'missed');
+  const texts = [
+    ...gaps.flatMap(({ kind, reason, remedy }) => (kind === 'unproven' ? [reason, remedy] : [])),
+    missed.length > 0 && `planned faults missed their targets: ${describeGaps(missed).join(', ')}`,
+    ...missed.map(({ remedy }) => remedy),
+  ];
+  return [...new Set(texts)].filter(Boolean).join('; ') || undefined;
 }
 
-function addVerdict(findings: Findings): CheckResult {
-  const statuses = getCheckStatuses(findings);
-  const failure = findFailure(statuses);
-  return {
-    verdict:
-      failure === undefined ? 'passed' : failure.kind === 'violated' ? 'violation' : 'undecided',
-    ...findings,
-    skippedChecks: checkNames.flatMap((check) => {
-      const status = statuses[check];
-      return status?.kind === 'skipped' ? [{ check, reason: status.reason }] : [];
-    }),
-  };
-}
-
-/** Returns the first violated check. If there is none, returns the first required check that was skipped. */
-function findFailure(
-  statuses: CheckStatuses,
-): Exclude<CheckStatus, { kind: 'passed' }> | undefined {
-  const { set, linearizability, durability } = statuses;
-  const required = set === undefined ? [linearizability, durability] : [set];
-  return (
-    checkNames.map((name) => statuses[name]).find((status) => status?.kind === 'violated') ??
-    required.find((status) => status.kind === 'skipped')
-  );
-}
-
-function assessSet({ kind, reason }: SetVerdict): CheckStatus {
-  if (kind === 'complete') return { kind: 'passed' };
-  return kind === 'violation' ? violated(reason) : skipped(reason);
-}
-
-function assessLinearizability({ linearizable, set, acknowledged }: Findings): CheckStatus {
-  if (set !== undefined) return skipped('a workload with add and read only reads at the end');
-  if (linearizable.kind === 'violation')
-    return violated(`${linearizable.key}: ${linearizable.reason}`);
-  if (linearizable.kind === 'unknown') {
-    const { key, steps } = linearizable;
-    return skipped(
-      `${key}: the linearizability search gave up after ${steps} steps without a result; run a shorter check`,
-    );
-  }
-  return acknowledged === 0 ? skipped(noWritesReason) : { kind: 'passed' };
-}
-
-function assessDurability({ lost, acknowledged, unread, set }: Findings): CheckStatus {
-  if (lost.length > 0) return violated(describeLost(lost));
-  if (set !== undefined && isLossUnknown(set)) return skipped(set.reason);
-  if (acknowledged === 0) return skipped(noWritesReason);
-  return unread === 0 ? { kind: 'passed' } : skipped(describeUnread(unread));
-}
-
-function isLossUnknown({ kind, hasAllWrites }: SetVerdict): boolean {
-  return kind === 'unknown' && hasAllWrites !== true;
-}
-
-function assessWatches(watch: WatchVerdict): CheckStatus {
-  return watch.kind === 'violation' ? violated(watch.reason) : { kind: 'passed' };
-}
-
-function assessLocks(locks: LockVerdict): CheckStatus {
-  if (locks.kind === 'violation') return violated(`${locks.lock}: ${locks.reason}`);
-  return locks.holds === 0 ? skipped('no client acquired a lock') : { kind: 'passed' };
-}
-
-function violated(reason: string): CheckStatus {
-  return { kind: 'violated', reason };
-}
-
-function skipped(reason: string): CheckStatus {
-  return { kind: 'skipped', reason };
-}
-
-export function describeUnread(unread: number): string {
-  return (
-    `${unread} acknowledged write${unread === 1 ? '' : 's'} could not be verified: ` +
-    `${unread === 1 ? 'its key was' : 'their keys were'} not read afterwards`
-  );
-}
-
-export function describeLost(lost: readonly Operation[]): string {
-  const details = lost.slice(0, 1).map(describeWrite).join('');
-  if (lost.length === 1) return `an acknowledged write was lost: ${details}`;
-  return `${lost.length} acknowledged writes were lost; the first: ${details}`;
-}
-
-function describeWrite(write: Operation): string {
-  const { key, action, node } = write;
-  const index = writtenIndex(write);
+function listFindings(result: HistoryResult): readonly Finding[] {
+  const { linearizability, durability, watches, locks } = getCheckStatuses(result);
+  const { set } = result;
+  const toFindings = (kind: Finding['kind'], status?: CheckStatus): readonly Finding[] =>
+    status?.kind === 'violated' ? [{ kind, text: status.reason }] : [];
   return [
-    'value' in action ? `${key} = ${action.value}` : `the deletion of ${key}`,
-    ...(index === 0 ? [] : [`index ${index}`]),
-    ...(node === undefined ? [] : [`written via ${node}`]),
-  ].join(', ');
+    ...toFindings('not-linearizable', linearizability),
+    ...(set === undefined
+      ? toFindings('lost', durability)
+      : (set.anomalies ?? []).map((kind) => ({ kind, text: set.reason }))),
+    ...toFindings('violation', watches),
+    ...toFindings('violation', locks),
+  ];
+}
+
+/** A PASS needs evidence for these properties. Watches and locks may go unchecked, which its headline then says. */
+function listMissingEvidence(result: HistoryResult): readonly Gap[] {
+  const { set, linearizability, durability } = getCheckStatuses(result);
+  const required = set === undefined ? [linearizability, durability] : [set];
+  const status = required.find((candidate) => candidate.kind === 'skipped');
+  return status ? [{ kind: 'unproven', subject: 'the history', reason: status.reason }] : [];
 }

@@ -6,18 +6,23 @@ import {
   HistoryFormatError,
   HistoryReader,
   renderHistory,
-  renderProbes,
   writeHistory,
 } from '@corral/history-checker';
-import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
+import type { History } from '@corral/history-checker';
 import { ClusterError, claimDir, errorMessage, makeDirs } from '@corral/kit';
 import type { DirClaim } from '@corral/kit';
-import { formatFaultTable, parseFaultTable } from './fault-table.js';
+import type { RunFacts } from './facts.js';
+import { formatFaultTable } from './fault-table.js';
+import { describeHeadline, listOtherFindings } from './headline.js';
+import { checkProperties } from './history-result.js';
+import type { HistoryResult } from './history-result.js';
 import { readLines } from './lines.js';
-import { getCheckStatuses } from './report.js';
+import { createReport } from './report.js';
 import type { CheckResult } from './report.js';
+import { parseMetadata, toMetadata } from './saved-facts.js';
 
-const reportFileName = 'timeline.html';
+const verdictSymbols = { passed: '✓', violation: '✗', undecided: '?' };
+const pageFileName = 'timeline.html';
 export const historyFileName = 'history.ndjson';
 
 /**
@@ -58,79 +63,61 @@ export function tryClaimResultsDir(dir: string): ReturnType<typeof claimDir> {
   }
 }
 
-/** Writes the history, the events, `repro.sh` and the HTML report to `dir`. Returns the path of the report. */
+/**
+ * Writes the history, the events, `repro.sh` and the HTML page to `dir`. Returns the path of the page. `result` is that
+ * of this history. `report` also covers the run's other histories, if it has any.
+ */
 export function writeResults(
   dir: string,
-  run: {
-    readonly history: History;
-    readonly judgement: CheckResult;
-    readonly meta: HistoryMetadata;
-    /** The command line that reproduces the check. */
-    readonly repeat: string;
-  },
+  history: History,
+  facts: RunFacts,
+  result = checkProperties(history),
+  report = createReport(result, facts),
 ): string {
-  const { history, judgement: result, meta, repeat: reproduceCommand } = run;
   makeDirs(dir);
-  writeLines(
-    join(dir, historyFileName),
-    writeHistory(history, { ...meta, repeat: reproduceCommand }),
-  );
+  writeLines(join(dir, historyFileName), writeHistory(history, toMetadata(facts)));
   writeLines(
     join(dir, 'events.ndjson'),
     history.marks.map((event) => JSON.stringify(event)),
   );
-  writeFileSync(join(dir, 'repro.sh'), `#!/bin/sh\n${reproduceCommand}\n`, { mode: 0o755 });
-  return writeReport(dir, result, history, meta);
+  writeFileSync(join(dir, 'repro.sh'), `#!/bin/sh\n${facts.details.repeat}\n`, { mode: 0o755 });
+  return writePage(dir, history, result, report);
 }
 
-/**
- * Writes the HTML report to `dir`, and returns its path. In the metadata, `violation` describes a violation
- * that the history does not show, such as a crash. `trouble` is the error that kept the cluster from
- * recovering, and `testFailure` is the error of the test that saved the history. `missingEvidence` says why
- * the run cannot pass even if its history is correct.
- */
-export function writeReport(
+/** Writes the HTML page of one of the report's histories to `dir`, and returns its path. */
+export function writePage(
   dir: string,
-  result: CheckResult,
   history: History,
-  { violation, trouble, testFailure, missingEvidence, faultTable, probes }: HistoryMetadata = {},
+  { linearizable }: HistoryResult,
+  report: CheckResult,
 ): string {
-  const path = join(dir, reportFileName);
-  const table = formatFaultTable(parseFaultTable(faultTable));
-  if (probes !== undefined) {
-    const problem = trouble ?? missingEvidence;
-    writeFileSync(
-      path,
-      renderProbes(history, problem === undefined ? undefined : String(problem), table),
-    );
-    return path;
-  }
-  const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
-  // Do not list lost writes twice. `renderHistory` already shows them for a set workload, and when they break
-  // linearizability.
-  const isDurabilityShown = set !== undefined || linearizability.kind === 'violated';
-  const statuses = [isDurabilityShown ? undefined : durability, watches, locks];
-  const listReasons = (kind: 'violated' | 'skipped'): readonly string[] =>
-    statuses.flatMap((status) => (status?.kind === kind ? [status.reason] : []));
-  const headline = typeof testFailure === 'string' ? `the test failed: ${testFailure}` : undefined;
-  const violations = [headline, ...listReasons('violated'), violation, trouble].filter(
-    (reason) => typeof reason === 'string',
-  );
-  const gaps = [missingEvidence, ...listReasons('skipped')].filter(
-    (reason) => typeof reason === 'string',
-  );
-  const page = renderHistory(result.linearizable, history, violations, gaps, table);
+  const { verdict, target, table, rounds, details } = report;
+  const toHeading = (symbol: string) => (text: string) => ({ symbol, text });
+  const headings = [
+    ...[details.testFailure ?? []].flat().map((text) => toHeading('✗')(`the test failed: ${text}`)),
+    toHeading(verdictSymbols[verdict])(describeHeadline(report)),
+    ...listOtherFindings(report).map(toHeading('✗')),
+  ];
+  const page = renderHistory(target === 'probes' ? undefined : linearizable, history, {
+    headings,
+    table: formatFaultTable(table),
+    failedRow: table.findIndex(({ round }) => rounds[(round ?? 0) - 1]?.hasFailed),
+  });
+  const path = join(dir, pageFileName);
   writeFileSync(path, page);
   return path;
 }
 
 /** Reads a saved history. Throws `ClusterError` E_CONFIG that names the file and the invalid line. */
-export async function readResults(dir: string): Promise<HistoryFile> {
+export async function readResults(
+  dir: string,
+): Promise<{ readonly history: History; readonly facts: RunFacts }> {
   const path = join(dir, historyFileName);
   const reader = new HistoryReader();
   try {
     await readLines(path, historyLimits, (line) => reader.add(line));
-    return reader.finish();
+    const { history, meta } = reader.finish();
+    return { history, facts: parseMetadata(meta) };
   } catch (error) {
     const problem =
       error instanceof HistoryFormatError ? 'is not a valid history' : 'cannot be read';

@@ -28,7 +28,7 @@ import { ServiceTarget } from './service-target.js';
 import type { FaultableService, TargetOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
 import { listTrafficGaps } from './traffic-gaps.js';
-import type { TrafficGap } from './traffic-gaps.js';
+import type { Gap } from '../report/facts.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -63,7 +63,7 @@ export type FaultRun = RoundsRun &
   Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
     /** Describes the writes that were acknowledged while all of the user's nodes were down. */
     readonly bypass: string | undefined;
-    readonly trafficGaps: readonly TrafficGap[];
+    readonly trafficGaps: readonly Gap[];
     /** The services that got no fault. */
     readonly untouchedServices: readonly string[];
     /** The services whose shared volumes no power loss reaches. */

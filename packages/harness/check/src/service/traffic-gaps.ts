@@ -4,6 +4,7 @@ import { pluralize } from '@corral/kit';
 import type { Round } from '../engine/schedule.js';
 import { isProgress, nameRequests } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
+import type { Gap } from '../report/facts.js';
 
 /** A kind of request is reported only after this many failures, because a few requests may all have gone to replicas. */
 const failedRequestsMin = 10;
@@ -11,17 +12,7 @@ const failedRequestsMin = 10;
 const requiredWrites = { perRound: 20, max: 100 };
 const requestNames = { get: 'reads', set: 'plain writes', compareAndSwap: 'compare-and-swaps' };
 
-export type TrafficGap = {
-  readonly kind: 'failed-requests' | 'few-writes';
-  /** What was not tested. */
-  readonly subject: string;
-  readonly reason: string;
-};
-
-export function listTrafficGaps(
-  clients: Clients,
-  injected: readonly Round[],
-): readonly TrafficGap[] {
+export function listTrafficGaps(clients: Clients, injected: readonly Round[]): readonly Gap[] {
   const operations = clients.flatMap(({ history }) => history.operations);
   return [
     ...findFailedRequests(operations),
@@ -29,14 +20,15 @@ export function listTrafficGaps(
   ];
 }
 
-function findFailedRequests(operations: readonly Operation[]): readonly TrafficGap[] {
+function findFailedRequests(operations: readonly Operation[]): readonly Gap[] {
   return Object.entries(requestNames).flatMap(([kind, subject]) => {
     const requests = operations.filter(({ action }) => action.kind === kind);
     if (requests.length < failedRequestsMin || requests.some(hasSucceeded)) return [];
     return {
-      kind: 'failed-requests',
+      kind: 'unproven',
       subject,
       reason: `none of ${requests.length} ${subject} succeeded`,
+      remedy: "see client.log for the client's errors",
     };
   });
 }
@@ -50,7 +42,7 @@ function findFewWrites(
   operations: readonly Operation[],
   injected: readonly Round[],
   noun: string,
-): readonly TrafficGap[] {
+): readonly Gap[] {
   const rounds = injected.filter(({ faults }) => faults.length > 0).length;
   const required = Math.min(requiredWrites.max, rounds * requiredWrites.perRound);
   const writes = operations.filter(isProgress).length;
@@ -58,5 +50,12 @@ function findFewWrites(
   const reason =
     `too little traffic: ${pluralize(writes, `${noun} was`, `${noun}s were`)} acknowledged across ` +
     `${pluralize(rounds, 'round')} of faults, but at least ${required} are needed`;
-  return [{ kind: 'few-writes', subject: 'faults under load', reason }];
+  return [
+    {
+      kind: 'unproven',
+      subject: 'faults under load',
+      reason,
+      remedy: 'increase --rate or --clients',
+    },
+  ];
 }

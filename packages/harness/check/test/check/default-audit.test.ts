@@ -17,5 +17,5 @@ it.for([
   );
   await audit.halt();
 
-  expect(gaps).toEqual(expected);
+  expect(gaps.map(({ reason }) => reason)).toEqual(expected);
 });

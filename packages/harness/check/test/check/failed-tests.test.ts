@@ -113,7 +113,7 @@ describe('a test without a failed matcher', () => {
     const [report, ...others] = await readReports(message);
 
     expect(others).toEqual([]);
-    expect(report?.meta).toMatchObject({
+    expect(report?.facts.details).toMatchObject({
       seed,
       testFailure: expect.stringMatching(headline) as string,
     });
@@ -123,7 +123,7 @@ describe('a test without a failed matcher', () => {
     expect(message.split('\n').slice(-3)).toEqual([
       `  report     ${report?.path}`,
       `  history    ${join(dirname(report?.path ?? ''), 'history.ndjson')}`,
-      `  reproduce  ${String(report?.meta['repeat'])}`,
+      `  reproduce  ${String(report?.facts.details.repeat)}`,
     ]);
     expect(message).not.toContain('workload 1');
   });
@@ -174,8 +174,14 @@ describe('a test with several workloads', () => {
     );
 
     expect(reports).toMatchObject([
-      [{ meta: { testFailure: expect.stringContaining('free of lost writes') as string } }],
-      [{ meta: { testFailure: 'unrelated' } }],
+      [
+        {
+          facts: {
+            details: { testFailure: expect.stringContaining('free of lost writes') as string },
+          },
+        },
+      ],
+      [{ facts: { details: { testFailure: 'unrelated' } } }],
     ]);
   });
 });

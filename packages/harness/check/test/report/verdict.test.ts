@@ -3,19 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { History, Operation } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import {
-  claimResultsDir,
-  readResults,
-  writeReport,
-  writeResults,
-} from '../../src/report/results-dir.js';
+import { claimResultsDir, readResults, writeResults } from '../../src/report/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';
-import {
-  describeLost,
-  evaluateHistory,
-  explainFailure,
-  mergeResults,
-} from '../../src/report/report.js';
+import { describeLost, mergeResults } from '../../src/report/history-result.js';
+import type { HistoryResult } from '../../src/report/history-result.js';
+import { createReport, evaluateHistory, explainFailure, noFacts } from '../../src/report/report.js';
 import type { CheckResult } from '../../src/report/report.js';
 import { recordHistory } from '../support/record-history.js';
 
@@ -64,7 +56,7 @@ describe('evaluateHistory', () => {
 
     expect(result).toMatchObject({ verdict: 'undecided', lost: [], unread: 1 });
     expect(explainFailure(result)).toMatch(/^1 acknowledged write could not be verified/);
-    expect(explainFailure({ ...result, linearizable: undecided })).toMatch(
+    expect(explainFailure(createReport({ ...result, linearizable: undecided }, noFacts))).toMatch(
       /^\/a: the linearizability search gave up/,
     );
   });
@@ -85,8 +77,7 @@ const write: Operation = {
   returnedAt: 2,
   outcome: { kind: 'ok', node: undefined, previous: undefined },
 };
-const passed: CheckResult = {
-  verdict: 'passed',
+const passed: HistoryResult = {
   linearizable: { kind: 'linearizable', operations: 2, keys: 1, open: 0, steps: 2 },
   lost: [],
   acknowledged: 1,
@@ -159,6 +150,8 @@ describe('the check of watches', () => {
 });
 
 describe('mergeResults', () => {
+  const reportBoth = (a: HistoryResult, b: HistoryResult) =>
+    createReport(mergeResults(a, b), noFacts);
   const watch = { kind: 'complete', watchers: 2, changes: 3 } as const;
   const locks = { kind: 'exclusive', locks: 1, holds: 1 } as const;
   const gap = (milliseconds: number) => ({
@@ -168,7 +161,7 @@ describe('mergeResults', () => {
     fault: undefined,
   });
 
-  it.each<[string, Partial<CheckResult>, CheckResult['verdict'], string]>([
+  it.each<[string, Partial<HistoryResult>, CheckResult['verdict'], string]>([
     ['a search that gave up', { linearizable: searchGaveUp }, 'undecided', 'gave up'],
     [
       'unread writes',
@@ -201,7 +194,7 @@ describe('mergeResults', () => {
       { ...passed, ...findings },
     ];
 
-    for (const merged of [mergeResults(good, bad), mergeResults(bad, good)]) {
+    for (const merged of [reportBoth(good, bad), reportBoth(bad, good)]) {
       expect(merged.verdict).toBe(verdict);
       expect(explainFailure(merged)).toContain(reason);
     }
@@ -218,7 +211,7 @@ describe('mergeResults', () => {
     expect(mergeResults(a, passed)).toMatchObject({ gap: a.gap, watch });
   });
 
-  it('passes two passed histories, and adds no check that neither had', () => {
+  it('adds no check that neither history had', () => {
     expect(mergeResults(passed, passed)).toStrictEqual({
       ...passed,
       acknowledged: 2,
@@ -229,8 +222,8 @@ describe('mergeResults', () => {
   it('is undecided if either history has no acknowledged write', () => {
     const empty = evaluateHistory({ operations: [], marks: [] });
 
-    expect(mergeResults(passed, empty).verdict).toBe('undecided');
-    expect(mergeResults(empty, passed).verdict).toBe('undecided');
+    expect(reportBoth(passed, empty).verdict).toBe('undecided');
+    expect(reportBoth(empty, passed).verdict).toBe('undecided');
   });
 });
 
@@ -241,15 +234,11 @@ describe('results directory', () => {
     const result = evaluateHistory(history);
 
     const reproduceCommand = 'corral check run --seed 7';
-    const reportPath = writeResults(dir, {
-      history,
-      judgement: result,
-      meta: { seed: 7 },
-      repeat: reproduceCommand,
-    });
+    const facts = { ...noFacts, details: { seed: 7, repeat: reproduceCommand } };
+    const reportPath = writeResults(dir, history, facts);
     const saved = await readResults(dir);
 
-    expect(saved.meta).toEqual({ seed: 7, repeat: reproduceCommand });
+    expect(saved.facts).toEqual(facts);
     expect(explainFailure(evaluateHistory(saved.history))).toBe(explainFailure(result));
     expect(readFileSync(reportPath, 'utf8')).toMatch(
       /Not linearizable.*Timeline of the whole run/s,
@@ -279,12 +268,7 @@ describe('results directory', () => {
       watchers: [{ ...watcher, from: 1, until: 99 }],
     };
     const result = evaluateHistory(history);
-    const reportPath = writeResults(dir, {
-      history,
-      judgement: result,
-      meta: {},
-      repeat: 'corral',
-    });
+    const reportPath = writeResults(dir, history, noFacts);
     const saved = evaluateHistory((await readResults(dir)).history);
 
     expect(result).toMatchObject({
@@ -300,7 +284,7 @@ describe('results directory', () => {
 
   it('shows a lost write on the page if the linearizability search gave up', () => {
     const result = { ...passed, linearizable: searchGaveUp, lost: [write] };
-    const path = writeReport(createTempDir(), result, { operations: [write], marks: [] });
+    const path = writeResults(createTempDir(), { operations: [write], marks: [] }, noFacts, result);
 
     expect(readFileSync(path, 'utf8')).toContain('✗</b> An acknowledged write was lost');
   });

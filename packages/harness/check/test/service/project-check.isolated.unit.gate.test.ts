@@ -11,7 +11,7 @@ import { ClientPool } from '../../src/service/client-pool.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
 import type { CheckedService } from '../../src/service/workload-source.js';
-import { describeSuspectedRounds } from '../../src/service/suspected-rounds.js';
+import { findSuspectedRounds } from '../../src/service/suspected-rounds.js';
 import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
@@ -216,7 +216,7 @@ describe('a bug', () => {
 
       expect(run).toMatchObject({ anomalies: [anomaly], anomalyAt: undefined });
       expect(describeLastRound(run)).toEqual(round);
-      expect(describeSuspectedRounds(run)).toBeUndefined();
+      expect(findSuspectedRounds(run)).toEqual([]);
       expect(run.stalledWrites !== undefined).toBe(bug === 'worker-never-reconnects');
       expect(run.shortRecoveryMs).toBe(anomaly === 'lost' ? 15_000 : undefined);
       expect(run.project?.table.at(-1)?.note).toMatch(/^FAIL/);

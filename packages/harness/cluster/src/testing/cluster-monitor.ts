@@ -10,6 +10,7 @@ import {
   evaluateHistory,
   explainFailure,
   listEvidence,
+  noFacts,
   shiftToZero,
   writeResults,
 } from '@corral/check/check';
@@ -157,16 +158,13 @@ export class ClusterMonitor {
     // Without requests, the timeline still shows the faults and the elections.
     if (histories.size === 0)
       histories.set('events', { operations: [], marks: this.cluster.timeline.marks });
+    const details = {
+      seed,
+      ...(testFailure === undefined ? {} : { testFailure: redactor.redact(testFailure) }),
+      repeat: reproduceCommand,
+    };
     const timelines = [...histories].map(([name, history]) =>
-      writeResults(join(dir, name.replaceAll(' ', '-')), {
-        history,
-        judgement: evaluateHistory(history),
-        meta: {
-          seed,
-          ...(testFailure === undefined ? {} : { testFailure: redactor.redact(testFailure) }),
-        },
-        repeat: reproduceCommand,
-      }),
+      writeResults(join(dir, name.replaceAll(' ', '-')), history, { ...noFacts, details }),
     );
     const logFile = join(dir, 'members.log');
     const lines = await this.#readLogs();

@@ -1,3 +1,4 @@
+import { describeGaps } from '@corral/check/check';
 import { expect, it } from 'vitest';
 import { listWorkerGaps } from '../../src/client/check/default-check.js';
 import { nodeStatus } from '../support/node-status.js';
@@ -13,12 +14,12 @@ it.each([
 ])(
   'with the proxies %j and the read-only proxies %j, a check does not cover %j',
   (workers, readOnlyWorkers, gaps) => {
-    expect(listWorkerGaps(nodes, { workers, readOnlyWorkers })).toEqual(gaps);
+    expect(describeGaps(listWorkerGaps(nodes, { workers, readOnlyWorkers }))).toEqual(gaps);
   },
 );
 
 it('says that a cluster has no workers to cover', () => {
   expect(listWorkerGaps([member], { workers: [], readOnlyWorkers: [] })).toEqual([
-    'workers (there are none)',
+    { kind: 'limit', subject: 'workers', reason: 'there are none' },
   ]);
 });

@@ -35,8 +35,8 @@ describe('a failed test with workloads', () => {
         })),
         message,
       ).toEqual(expected);
-      for (const { meta, history } of saved) {
-        expect(meta['testFailure']).toMatch(failure);
+      for (const { facts, history } of saved) {
+        expect(facts.details.testFailure).toMatch(failure);
         expect(history.operations).not.toEqual([]);
       }
       expect(pages.filter((page) => !existsSync(page))).toEqual([]);

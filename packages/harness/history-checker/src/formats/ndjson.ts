@@ -17,7 +17,7 @@ import type {
 } from '../history/history.js';
 
 /** Arbitrary metadata about a history file, such as the seed, commit and versions. */
-export type HistoryMetadata = { readonly [name: string]: string | number | boolean };
+export type HistoryMetadata = { readonly [name: string]: unknown };
 
 export type HistoryFile = { readonly meta: HistoryMetadata; readonly history: History };
 

@@ -14,60 +14,52 @@ import { renderTimeline } from './timeline.js';
 
 type Parts = [title: string, summaryHtml: string, timelineHtml: string];
 
+/** What the report of a check says besides one history. */
+type Summary = {
+  readonly headings: readonly { readonly symbol: string; readonly text: string }[];
+  /** The cells of a table of each fault's effects, starting with its header. */
+  readonly table: readonly (readonly string[])[];
+  /** The index of the row to highlight, not counting the header, or -1. */
+  readonly failedRow: number;
+};
+
 /**
  * Renders the verdict and the history as an HTML page. The anchor `#first-error` links to the
- * impossible operation. `otherViolations` are the reasons reported by other checkers, such as those
- * for watches and locks. `missingEvidence` says what the history does not prove. `faultTable` has the
- * cells of a table of each fault's effects, starting with its header.
+ * impossible operation. `verdict` is undefined if the requests checked no data.
  */
 export function renderHistory(
-  verdict: Verdict,
+  verdict: Verdict | undefined,
   history: History,
-  otherViolations: readonly string[] = [],
-  missingEvidence: readonly string[] = [],
-  faultTable: readonly (readonly string[])[] = [],
+  summary: Summary = { headings: [], table: [], failedRow: -1 },
 ): string {
-  const [title, summary, timeline] =
-    history.set === undefined ? renderRegisters(verdict, history) : renderSet(history);
-  const renderHeading = (symbol: string, text: string): string =>
-    `<h1><b>${symbol}</b> ${escapeHtml(capitalize(text))}</h1>`;
-  const isViolation = verdict.kind === 'violation';
-  return htmlPage(otherViolations[0] ?? (isViolation ? title : (missingEvidence[0] ?? title)), [
-    ...otherViolations.map((reason) => renderHeading('✗', reason)),
-    ...(isViolation ? [] : missingEvidence.map((reason) => renderHeading('?', reason))),
-    summary,
-    ...renderFaultTable(faultTable),
+  const [title, body, timeline]: Parts =
+    verdict === undefined
+      ? ['Requests', '', renderTimeline(history, [])]
+      : history.set === undefined
+        ? renderRegisters(verdict, history)
+        : renderSet(history);
+  return htmlPage(summary.headings[0]?.text ?? title, [
+    ...summary.headings.map(
+      ({ symbol, text }) => `<h1><b>${symbol}</b> ${escapeHtml(capitalize(text))}</h1>`,
+    ),
+    body,
+    ...renderFaultTable(summary),
     timeline,
-    renderGaps(history),
+    verdict === undefined ? '' : renderGaps(history),
   ]);
 }
 
-/** Renders a history whose requests checked no data. `problem` says why its check did not pass. */
-export function renderProbes(
-  history: History,
-  problem: string | undefined,
-  faultTable: readonly (readonly string[])[],
-): string {
-  const title = capitalize(problem ?? 'the application recovered from each fault');
-  return htmlPage(title, [
-    `<h1><b>${problem === undefined ? '✓' : '✗'}</b> ${escapeHtml(title)}</h1>`,
-    '<p class="reason">The probes checked no data.</p>',
-    ...renderFaultTable(faultTable),
-    renderTimeline(history, []),
-  ]);
-}
-
-function renderFaultTable([header, ...rows]: readonly (readonly string[])[]): readonly string[] {
+function renderFaultTable({ table: [header, ...rows], failedRow }: Summary): readonly string[] {
   if (header === undefined) return [];
   const renderCells = (tag: string, cells: readonly string[]): string =>
     cells.map((cell) => `<${tag}>${escapeHtml(cell)}`).join('');
   return [
     '<h2>What each fault did</h2>',
     `<table><tr>${renderCells('th', header).toLowerCase()}</tr>`,
-    ...rows.map((cells) => {
-      const hasFailed = cells.at(-1)?.startsWith('FAIL') === true;
-      return `<tr${hasFailed ? ' class="impossible"' : ''}>${renderCells('td', cells)}</tr>`;
-    }),
+    ...rows.map(
+      (cells, i) =>
+        `<tr${i === failedRow ? ' class="impossible"' : ''}>${renderCells('td', cells)}</tr>`,
+    ),
     '</table>',
   ];
 }

@@ -2,12 +2,17 @@
 // this cluster, and reports all others as not covered.
 import { apiNames, storeApis } from '@corral/check';
 import type { ApiName } from '@corral/check';
-import { runDefaultCheck as runGenericDefaultCheck, toEtcdLayout } from '@corral/check/check';
+import {
+  runDefaultCheck as runGenericDefaultCheck,
+  toEtcdLayout,
+  toLimit,
+} from '@corral/check/check';
 import type {
   CheckFaultKind,
   CheckOptions,
   CheckSettings,
   DefaultCheckRun,
+  Gap,
 } from '@corral/check/check';
 import type { Cluster } from '../cluster.js';
 import { isCentral, votersOf } from '../../model/status/status.js';
@@ -86,62 +91,70 @@ export async function runDefaultCheck(
     proxies: workers.length === 0 ? [] : listStoreAddresses(status, workers),
   });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
-  const gapsByCondition: readonly (readonly [boolean, string])[] = [
-    [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
+  const leaveOut = (subject: string): Gap => ({ kind: 'left-out', subject, reason: '' });
+  const gapsByCondition: readonly (readonly [boolean, Gap])[] = [
+    [faults.length === 0, toLimit('all faults', 'the cluster cannot lose a member')],
     [
       faults.length > 0 && !canRunSequences,
-      'aimed sequences (they need three members, all on nodes)',
+      toLimit('aimed sequences', 'they need three members, all on nodes'),
     ],
     // Report the faults that were never injected. Pauses and partitions count as covered if the aimed fault
     // sequences can run, because those sequences pause and isolate members.
     ...faults
       .filter((kind) => kind === 'kill' || (!canRunSequences && kind !== 'power-loss'))
-      .map((kind) => [!hasInjected(kind), `${kind} (did not run)`] as const),
-    [!hasInjected('power-loss'), 'power loss'],
-    [!options.loseQuorum, 'loss of quorum'],
-    [!isDisposable || !canRunSequences, 'compaction, snapshots'],
+      .map(
+        (kind) =>
+          [
+            !hasInjected(kind),
+            { kind: 'out-of-time', subject: kind, reason: 'did not run' },
+          ] as const,
+      ),
+    [!hasInjected('power-loss'), leaveOut('power loss')],
+    [!options.loseQuorum, leaveOut('loss of quorum')],
+    [!isDisposable || !canRunSequences, leaveOut('compaction, snapshots')],
     [
       toleratesSnapshotBugs,
-      'repeated v3 events and skipped v2 events (a real etcd may cause them when it installs a snapshot)',
+      toLimit(
+        'repeated v3 events and skipped v2 events',
+        'a real etcd may cause them when it installs a snapshot',
+      ),
     ],
-    [!restartsLeases, 'leases across elections'],
-    [true, 'disk and clock faults, membership changes'],
+    [!restartsLeases, leaveOut('leases across elections')],
+    [true, leaveOut('disk and clock faults, membership changes')],
   ];
   const otherGaps =
-    schedule !== undefined
-      ? []
-      : gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
+    schedule !== undefined ? [] : gapsByCondition.flatMap(([applies, gap]) => (applies ? gap : []));
   const workerGaps = listWorkerGaps(status.nodes, { workers, readOnlyWorkers });
-  return { ...run, notCovered: [...apiGaps, ...run.notCovered, ...workerGaps, ...otherGaps] };
+  return { ...run, gaps: [...apiGaps, ...run.gaps, ...workerGaps, ...otherGaps] };
 }
 
 /** Says which workers got no requests, and why. `workers` and `readOnlyWorkers` run an etcd proxy. */
 export function listWorkerGaps(
   nodes: ClusterStatus['nodes'],
   { workers, readOnlyWorkers }: Record<'workers' | 'readOnlyWorkers', readonly string[]>,
-): readonly string[] {
-  if (nodes.every(isCentral)) return ['workers (there are none)'];
+): readonly Gap[] {
+  if (nodes.every(isCentral)) return [toLimit('workers', 'there are none')];
   const proxies = [...workers, ...readOnlyWorkers];
-  if (proxies.length === 0) return ['workers (none runs an etcd proxy)'];
+  if (proxies.length === 0) return [toLimit('workers', 'none runs an etcd proxy')];
   const others = nodes.filter((node) => !isCentral(node) && !proxies.includes(node.name));
   return Object.entries({
     'read-only workers': readOnlyWorkers,
     'workers without an etcd proxy': others.map(({ name }) => name),
-  }).flatMap(([label, names]) => (names.length === 0 ? [] : `${label} (${names.join(' ')})`));
+  }).flatMap(([label, names]) => (names.length === 0 ? [] : toLimit(label, names.join(' '))));
 }
 
-async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: string[] }> {
+async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: Gap[] }> {
   const served: ApiName[] = [];
   const open: ApiName[] = [];
-  const gaps: string[] = [];
+  const gaps: Gap[] = [];
   for (const api of apiNames) {
     if ((await findVersionIfApiMissing(url, api)) !== undefined) {
-      gaps.push(`the ${api} API (not served)`);
+      gaps.push(toLimit(`the ${api} API`, 'not served'));
       continue;
     }
     served.push(api);
     if (needsLoginPattern.test(await tryWrite(url, api)))
-      gaps.push(`the ${api} API (needs a login)`);
+      gaps.push(toLimit(`the ${api} API`, 'needs a login'));
     else open.push(api);
   }
   // If every API needs a login, use the first one anyway, so that the check's first request reports the

@@ -3,6 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  addReport,
   checkLinkFaultKinds,
   commonCheckKeys,
   createEtcdTarget,
@@ -13,7 +14,7 @@ import {
   toEtcdLayout,
   validateCheckOptions,
 } from '@corral/check/check';
-import type { CheckFaultKind, CheckOptions, EtcdRun } from '@corral/check/check';
+import type { CheckFaultKind, CheckOptions, ReportedRun } from '@corral/check/check';
 import { parseFault, withArgumentCheck } from '@corral/check';
 import {
   allCheckFaultKinds,
@@ -60,19 +61,20 @@ async function checkCluster(
   cluster: Cluster,
   options: CheckOptions,
   onStart?: () => void,
-): Promise<EtcdRun> {
+): Promise<ReportedRun> {
   const { status, central, faultyNodesMax: victimsMax } = await preflight(cluster, options);
   const layout = toEtcdLayout(status);
   const { schedule } = options;
   if (schedule !== undefined) requireMatchingLayout(schedule, layout);
   onStart?.();
-  return runWorkloads(cluster, options, (context) => ({
+  const run = await runWorkloads(cluster, options, (context) => ({
     target: createEtcdTarget(cluster, layout, context),
     plan:
       schedule === undefined
         ? planSeededFaults(options, { central, victimsMax })
         : planReplay(schedule),
   }));
+  return addReport(run);
 }
 
 /**

@@ -1,0 +1,98 @@
+// Collects the facts for the report of a check of an application.
+import { reportRounds } from '../engine/reported-rounds.js';
+import type { Gap, Note, RunFacts } from '../report/facts.js';
+import { blameNewAddress } from './new-address.js';
+import type { ComposeContainers } from './new-address.js';
+import type { ServiceRun } from './service-check.js';
+import { findSuspectedRounds } from './suspected-rounds.js';
+
+type CheckSetup = {
+  readonly target: 'client' | 'probes';
+  readonly hasRecoveryCommand: boolean;
+  /** The container of each node of a Compose project. */
+  readonly containers: ComposeContainers;
+};
+
+export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFacts {
+  const { runError: error, history, damage, clientCrashes, project } = run;
+  const hasLastRoundFailed =
+    run.hasAnomaly || (error?.code === 'E_TIMEOUT' && run.periods.at(-1)?.to === Infinity);
+  const suspects = findSuspectedRounds(run);
+  const facts = reportRounds(run, { error, hasLastRoundFailed, suspects });
+  const copies = history.set?.copies?.map((copy) => {
+    if ('failure' in copy) return `${copy.node} unreadable`;
+    return `${copy.node} ${copy.missing.length + copy.extra.length === 0 ? 'matches' : 'differs'}`;
+  });
+  const isRecovered = error === undefined && run.isRecovered;
+  const flags = [
+    project?.isProbeShallow === true && 'shallow-probe',
+    run.stalledWrites !== undefined && 'stalled-writes',
+    facts.findings.length > 0 && !setup.hasRecoveryCommand && 'no-recovery-command',
+  ] as const;
+  // An `ip-change` is also a crash, which can lose or repeat a few writes whatever the address is.
+  const hasStoppedWorking =
+    run.result.findings.length > 0
+      ? run.stalledWrites !== undefined && suspects.length === 0
+      : facts.findings.length > 0;
+  return {
+    ...facts,
+    target: setup.target,
+    gaps: [...facts.gaps, ...listGaps(run)],
+    notes: [
+      ...facts.notes,
+      ...flags.flatMap((kind) => (kind ? { kind } : [])),
+      ...listNotes(run),
+      ...(hasStoppedWorking ? blameNewAddress(run.injected, setup.containers) : []),
+    ],
+    table: project?.table ?? [],
+    details: {
+      ...facts.details,
+      tookMs: Math.round(run.tookMs),
+      recovered: isRecovered ? 'yes' : facts.findings.length > 0 ? 'no' : 'unknown',
+      ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
+      ...(project?.reducedRate !== undefined && { reducedRate: project.reducedRate }),
+      ...(copies && { copies: copies.join(', ') }),
+      ...(damage.length > 0 && { damage: damage.join('; ') }),
+      ...(clientCrashes > 0 && { clientCrashes }),
+    },
+  };
+}
+
+const bypassRemedy =
+  'connect to the "addresses" in each request, and report "ok" only after the service has responded; a temporary cluster has fixed ports only with --keep-ports';
+
+function listGaps(run: ServiceRun): readonly Gap[] {
+  const { bypass, trafficGaps, anomalies, runError, notCovered } = run;
+  return [
+    ...(bypass === undefined
+      ? []
+      : [
+          {
+            kind: 'unproven',
+            subject: 'the service itself',
+            reason: bypass,
+            remedy: bypassRemedy,
+          } as const,
+        ]),
+    // A failure cuts the traffic short, so advice on the traffic would mislead.
+    ...(anomalies.length === 0 && runError === undefined ? trafficGaps : []),
+    ...run.gaps.filter(({ kind }) => kind === 'missed'),
+    ...notCovered.map((subject) => ({ kind: 'limit', subject, reason: '' }) as const),
+  ];
+}
+
+function listNotes(run: ServiceRun): readonly Note[] {
+  const { project, warnings = [] } = run;
+  const named = [
+    { kind: 'completed', names: project?.lateJobs ?? [] },
+    { kind: 'untouched', names: Object.keys(run.faults).length === 0 ? [] : run.untouchedServices },
+    { kind: 'silent', names: run.silentNodes },
+  ] as const;
+  return [
+    ...run.unexpectedExits.map((text) => ({ kind: 'unexpected-exit', text }) as const),
+    ...run.manualRecoveries.map((text) => ({ kind: 'manual-recovery', text }) as const),
+    ...(project?.clues ?? []).map((text) => ({ kind: 'clue', text }) as const),
+    ...warnings.map((text) => ({ kind: 'warning', text }) as const),
+    ...named.filter(({ names }) => names.length > 0),
+  ];
+}
