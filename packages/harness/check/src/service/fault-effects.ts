@@ -5,6 +5,7 @@ import type { RoundsRun } from '../engine/runner.js';
 import { isInstant } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { FaultRow } from '../report/fault-table.js';
+import { listNodes } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
 import { backlogSuffix } from './single-failures.js';
@@ -21,8 +22,19 @@ export type Observations = {
 };
 
 type Place = Pick<ScheduledFault, 'nodes' | 'unit'>;
-type Request = { readonly from: number; readonly to: number; readonly hasFailed: boolean };
-type Outage = { readonly from: number; readonly to: number; readonly hasEnded: boolean };
+type Request = {
+  readonly from: number;
+  readonly to: number;
+  readonly hasFailed: boolean;
+  /** Where the request went. A success elsewhere does not end an outage here. */
+  readonly endpoint?: string;
+};
+type Outage = {
+  readonly from: number;
+  readonly lastFailureAt: number;
+  readonly to: number;
+  readonly hasEnded: boolean;
+};
 
 export const noRecovery = 'FAIL: no recovery';
 /** A shorter delay of a request or of a write's arrival is normal on a busy host. */
@@ -47,7 +59,7 @@ export function listFaultRows(
       round: i + 1,
       service: isAll ? 'all' : names.join(','),
       fault: describeFaults(round, layout),
-      ...measure(window, observations, failure),
+      ...measure(window, observations, layout, failure),
     };
   });
 }
@@ -72,8 +84,11 @@ function describeFaults({ name, faults, holdMs }: Round, layout: ServiceLayout):
   if (name?.endsWith(backlogSuffix) === true)
     return name.replace('kill-unit', 'crash').replace(backlogSuffix, ' with a backlog');
   if (name !== undefined && (second !== undefined || !name.endsWith('-during-writes'))) return name;
-  const describe = ({ kind, peers = [] }: ScheduledFault): string => {
-    const others = listSubjects({ nodes: peers }, layout);
+  const describe = ({ kind, nodes, peers = [] }: ScheduledFault): string => {
+    const isCutOff = listNodes(layout.services).every((node) =>
+      [...nodes, ...peers].includes(node),
+    );
+    const others = isCutOff ? [] : listSubjects({ nodes: peers }, layout);
     return `${kind === 'kill-unit' ? 'crash' : kind}${others.length === 0 ? '' : ` from ${others.join(',')}`}`;
   };
   const kinds = [...new Set(faults.map(describe))];
@@ -88,14 +103,16 @@ function measure(
     to,
   }: { readonly from: number; readonly healingAt: number; readonly to: number },
   { operations, samples, exits, hasRejectingNodes }: Observations,
+  { isProbed }: ServiceLayout,
   failure: string | undefined,
 ): Omit<FaultRow, 'round' | 'service' | 'fault'> {
   const isInWindow = ({ returnedAt = Infinity }: { readonly returnedAt?: number | undefined }) =>
     returnedAt >= from && returnedAt < to;
   const requests = operations.filter(isInWindow).map((operation): Request => {
-    const { invokedAt, returnedAt = invokedAt, outcome } = operation;
+    const { invokedAt, returnedAt = invokedAt, outcome, node, key } = operation;
     const hasFailed = outcome.kind === 'unknown' || outcome.kind === 'not-taken';
-    return { from: Math.max(from, invokedAt), to: returnedAt, hasFailed };
+    const endpoint = `${node} ${isProbed === true ? key : ''}`;
+    return { from: Math.max(from, invokedAt), to: returnedAt, hasFailed, endpoint };
   });
   const reads = samples.filter(isInWindow);
   const readRequests = reads.map(({ invokedAt, returnedAt, currentAsOf }) => ({
@@ -103,11 +120,15 @@ function measure(
     to: returnedAt,
     hasFailed: currentAsOf === undefined,
   }));
-  const [writeOutage, readOutage] = [
-    hasRejectingNodes ? findLongestGap(requests) : findOutage(requests),
-    findOutage(readRequests),
-  ];
-  const outages = [writeOutage, readOutage].filter((outage) => outage !== undefined);
+  const writeOutages = hasRejectingNodes ? findLongestGap(requests) : findOutages(requests);
+  const readOutages = findOutages(readRequests);
+  const outages = [...writeOutages, ...readOutages];
+  // Reads may be too rare to meet an outage, so they count as spared only if one was seen to work during it.
+  const wereReadsSpared =
+    readOutages.length === 0 &&
+    reads.some(({ invokedAt, returnedAt }) =>
+      outages.some((outage) => invokedAt >= outage.from && returnedAt <= outage.lastFailureAt),
+    );
   const slowest = [...requests, ...readRequests]
     .filter(({ hasFailed }) => !hasFailed)
     .reduce((max, request) => Math.max(max, request.to - request.from), 0);
@@ -116,7 +137,7 @@ function measure(
     (max, { invokedAt, currentAsOf = invokedAt }) => Math.max(max, invokedAt - currentAsOf),
     0,
   );
-  const isLate = lagMs >= notableMs || readOutage !== undefined;
+  const isLate = lagMs >= notableMs || readOutages.length > 0;
   // The verification of a round may have seen the recovery before the next request did.
   const lastSeenAt = failure === undefined ? (reads.at(-1)?.returnedAt ?? healingAt) : Infinity;
   const recoveredAt = Math.max(
@@ -143,11 +164,11 @@ function measure(
     failedRequests:
       outages.length === 0
         ? 'none'
-        : outages.length === 2 || samples.length === 0
-          ? 'all'
-          : writeOutage
-            ? 'writes'
-            : 'reads',
+        : wereReadsSpared
+          ? 'writes'
+          : writeOutages.length === 0
+            ? 'reads'
+            : 'all',
     recoveryMs:
       Number.isFinite(recoveredAt) && failure !== noRecovery
         ? Math.round(recoveredAt - healingAt)
@@ -156,31 +177,38 @@ function measure(
   };
 }
 
-/** Returns the time from the first failed request until one has succeeded after the last. */
-function findOutage(requests: readonly Request[]): Outage | undefined {
-  const failures = requests.filter(({ hasFailed }) => hasFailed);
-  const last = failures.at(-1);
-  if (last === undefined) return undefined;
-  const success = requests.slice(requests.indexOf(last) + 1)[0];
-  const from = failures.reduce((min, request) => Math.min(min, request.from), Infinity);
-  // The writers may have paused in between.
-  const end = success !== undefined && success.from < last.to + notableMs ? success : last;
-  return { from, to: end.to, hasEnded: success !== undefined };
+/** Returns for each endpoint the time from its first failed request until one has succeeded after the last. */
+function findOutages(allRequests: readonly Request[]): readonly Outage[] {
+  return [...new Set(allRequests.map(({ endpoint }) => endpoint))].flatMap((endpoint) => {
+    const requests = allRequests.filter((request) => request.endpoint === endpoint);
+    const failures = requests.filter(({ hasFailed }) => hasFailed);
+    const last = failures.at(-1);
+    if (last === undefined) return [];
+    const success = requests[requests.indexOf(last) + 1];
+    const from = failures.reduce((min, request) => Math.min(min, request.from), Infinity);
+    // The writers may have paused in between.
+    const end = success !== undefined && success.from < last.to + notableMs ? success : last;
+    return { from, lastFailureAt: last.to, to: end.to, hasEnded: success !== undefined };
+  });
 }
 
-/** Returns the longest notable time in which requests were sent, and none succeeded. */
-function findLongestGap(requests: readonly Request[]): Outage | undefined {
+/** Returns the longest notable time in which requests were sent, and none succeeded, if there is one. */
+function findLongestGap(requests: readonly Request[]): readonly Outage[] {
   const gaps: Outage[] = [];
   let from: number | undefined;
-  let succeededAt = -Infinity;
+  let [succeededAt, lastFailureAt] = [-Infinity, -Infinity];
   for (const request of requests) {
-    if (request.hasFailed) from ??= Math.max(succeededAt, request.from);
-    else {
-      if (from !== undefined) gaps.push({ from, to: request.to, hasEnded: true });
+    if (request.hasFailed) {
+      from ??= Math.max(succeededAt, request.from);
+      lastFailureAt = request.to;
+    } else {
+      if (from !== undefined) gaps.push({ from, lastFailureAt, to: request.to, hasEnded: true });
       [from, succeededAt] = [undefined, request.to];
     }
   }
-  if (from !== undefined) gaps.push({ from, to: requests.at(-1)?.to ?? from, hasEnded: false });
-  const [longest] = gaps.sort((a, b) => b.to - b.from - (a.to - a.from));
-  return longest && longest.to - longest.from >= notableMs ? longest : undefined;
+  if (from !== undefined) gaps.push({ from, lastFailureAt, to: lastFailureAt, hasEnded: false });
+  return gaps
+    .sort((a, b) => b.to - b.from - (a.to - a.from))
+    .slice(0, 1)
+    .filter((gap) => gap.to - gap.from >= notableMs);
 }

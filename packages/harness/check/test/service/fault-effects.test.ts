@@ -1,5 +1,6 @@
 // Tests the rows of a project's table. In a timeline, each character is a request that takes one second.
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import type { Round } from '../../src/engine/schedule.js';
 import { listFaultRows, noRecovery } from '../../src/service/fault-effects.js';
 import type { Observations } from '../../src/service/fault-effects.js';
 import { createWrite, toRound } from '../support/fake-service.js';
@@ -54,4 +55,76 @@ it('names each exit once, in the row of its round', () => {
     'none 0 0 n8, n9 exited',
     'none 0 0 n10 exited',
   ]);
+});
+
+describe('a pause of 5 s, in which requests time out after 3 s', () => {
+  const toRequest = (node: string, key: string, from: number, to: number) => ({
+    ...createWrite(node, key, to - from === 3_000 ? 'unknown' : 'ok'),
+    invokedAt: from,
+    returnedAt: to,
+  });
+  const frozen = [toRequest('api-1', '/a', 0, 3_000), toRequest('api-1', '/a', 3_020, 5_000)];
+  const measure = (others: Partial<Observations>, isProbed = false) =>
+    listFaultRows(
+      { injected: [toRound('pause api-1')], periods: [{ from: 0, healingAt: 5_000, to: 6_000 }] },
+      { ...layout, isProbed },
+      {
+        operations: frozen,
+        samples: [],
+        exits: [],
+        hasRejectingNodes: false,
+        failure: undefined,
+        ...others,
+      },
+    )[0];
+
+  it.for([
+    ['another node', 'api-2', '/a'],
+    ['another URL', 'api-1', '/b'],
+  ] as const)('lasts 5 s although %s responds meanwhile', ([, node, key]) => {
+    const operations = frozen.toSpliced(1, 0, toRequest(node, key, 3_000, 3_010));
+
+    expect(measure({ operations }, true)).toMatchObject({ failedMs: 5_000 });
+  });
+
+  it.for([
+    ['ends before it', -1_500, 100, 'all'],
+    ['is held up until its end', 1_000, 4_990, 'all'],
+    ['starts after it', 5_500, 7_000, 'all'],
+    ['succeeds during it', 1_000, 2_500, 'writes'],
+  ] as const)('with one read that %s', ([, invokedAt, returnedAt, failedRequests]) => {
+    const samples = [{ invokedAt, returnedAt, currentAsOf: invokedAt }];
+
+    expect(measure({ samples })).toMatchObject({ failedRequests });
+  });
+});
+
+it.for<[string, Round, string, string]>([
+  [
+    'a cut from all other services',
+    {
+      ...toRound(),
+      faults: [{ kind: 'partition', nodes: ['db'], peers: ['db2', 'api-1', 'api-2'], atMs: 0 }],
+    },
+    'db',
+    'partition for 5 s',
+  ],
+  [
+    'a cut from one service',
+    { ...toRound(), faults: [{ kind: 'partition', nodes: ['db'], peers: ['db2'], atMs: 0 }] },
+    'db',
+    'partition from db2 for 5 s',
+  ],
+])('names %s', ([, round, service, fault]) => {
+  const observations = {
+    operations: [],
+    samples: [],
+    exits: [],
+    hasRejectingNodes: false,
+    failure: undefined,
+  };
+
+  expect(
+    listFaultRows({ injected: [round], periods: [{ from: 0, to: 1 }] }, layout, observations),
+  ).toMatchObject([{ service, fault }]);
 });
