@@ -28,6 +28,8 @@ export type Layout = {
   readonly others: readonly string[];
   /** The central nodes among `others`. */
   readonly central: readonly string[];
+  /** Set for a Compose project, whose nodes can change their addresses. */
+  readonly isCompose?: boolean;
   /** Why a network fault would not reach the target, if it would not. */
   readonly partitionLimit?: string | undefined;
 };
@@ -58,10 +60,11 @@ export function needsDisk(kind: ScheduledKind): boolean {
 /** Returns why the target cannot get faults of this kind, or undefined if it can. */
 export function explainUnavailable(
   kind: ScheduledKind,
-  { unit, targets, diskTargets, others, partitionLimit }: Layout,
+  { unit, targets, diskTargets, others, isCompose, partitionLimit }: Layout,
 ): string | undefined {
   if (!hitsNodes(kind))
     return targets.length + others.length === 1 ? 'the cluster has one node' : partitionLimit;
+  if (kind === 'ip-change' && isCompose !== true) return 'it needs a Compose project';
   if (unit === undefined)
     return kind === 'kill-unit' || kind === 'corrupt' ? 'it needs --client' : undefined;
   if (kind === 'clock') return "it shifts only the clocks of Corral's own programs";

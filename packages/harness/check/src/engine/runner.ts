@@ -9,7 +9,7 @@ import type { Miss } from './coverage.js';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
 import { RoundExecution, writeGapMsMax } from './round.js';
-import { describeRounds, describeSituation } from './schedule.js';
+import { describeRounds, describeSituation, endsProcesses } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
 import { isProgress, listEndedSince, nameRequests } from './traffic.js';
@@ -31,6 +31,8 @@ export type RoundPlan<Rounds extends RoundSource = Iterable<Round>> = {
   /** What the plan itself leaves out. */
   readonly gaps?: readonly Gap[];
   readonly isReplay?: boolean;
+  /** When the clients began. If set, a round waits until a restarted program has run for as long as before the first fault. */
+  readonly servingSince?: number;
 };
 
 export type RunnerOptions = {
@@ -80,6 +82,8 @@ export type RoundsRun = {
 
 /** No round starts with less time left than this. */
 export const holdMsMin = 300;
+/** The requests before the first fault take up to a minute at a low rate, which is too long for a rest after each restart. */
+const warmUpMsMax = 10_000;
 /** The reason in `notCovered` for the faults that a longer run would have injected. */
 export const tooShortReason = 'the run was too short';
 export const endedEarlyReason = 'the run ended early';
@@ -210,7 +214,7 @@ class Runner {
   async #runPlan(): Promise<void> {
     const { signal } = this.#options;
     for await (const round of this.#plan.first) {
-      await this.#runRound(round, signal);
+      await this.#runRound(this.#withWarmUp(round), signal);
       if (this.#isOver()) return;
     }
     const timeUp = new AbortController();
@@ -219,8 +223,9 @@ class Runner {
     );
     const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
     try {
-      for await (const round of this.#plan.later ?? []) {
+      for await (const next of this.#plan.later ?? []) {
         if (this.#isOver()) return;
+        const round = this.#withWarmUp(next);
         const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
         if (remainingMs < holdMsMin) {
           await hold(remainingMs + round.restMs, signal);
@@ -234,6 +239,18 @@ class Runner {
     } finally {
       timer.cancel();
     }
+  }
+
+  /** A program that has just restarted has empty caches and few connections, so a fault would find little to break. */
+  #withWarmUp(round: Round): Round {
+    const { servingSince } = this.#plan;
+    const [first, last] = [this.#records[0], this.#records.at(-1)];
+    if (servingSince === undefined || first === undefined || last === undefined) return round;
+    const hasRestarted =
+      last.injected.faults.some(endsProcesses) || this.#target.hasExitedSince?.(last.period.from);
+    const warmAt = last.period.to + Math.min(warmUpMsMax, first.period.from - servingSince);
+    const restMs = hasRestarted === true ? Math.ceil(warmAt - systemClock.now()) : 0;
+    return restMs > round.restMs ? { ...round, restMs } : round;
   }
 
   async #runRound(
@@ -301,7 +318,7 @@ class Runner {
     // A random round that has found nothing to hit is no better than the next one.
     const isNeeded = miss?.kinds === undefined || this.#coverage.isNeeded(nameRound(plan));
     if (miss?.isRepeatable === true && attempt === 'first' && isNeeded)
-      await this.#runRound(plan, signal, 'repeated');
+      await this.#runRound(this.#withWarmUp(plan), signal, 'repeated');
   }
 
   /** Injects and heals the round's faults, and updates its record even if that fails. */

@@ -104,6 +104,10 @@ export function hitsNodes(kind: ScheduledKind): kind is NodeFaultKind | 'kill-un
   return kind === 'kill-unit' || isNodeKind(kind);
 }
 
+export function endsProcesses({ kind }: { readonly kind: string }): boolean {
+  return ['kill', 'kill-unit', 'stop', 'power-loss', 'corrupt', 'ip-change'].includes(kind);
+}
+
 export function isInstant({ kind }: ScheduledFault): boolean {
   return kind === 'kill-unit' || kind === 'reset';
 }

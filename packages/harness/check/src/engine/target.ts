@@ -68,6 +68,8 @@ export interface Target {
   waitUntilReady(after: string): Promise<unknown>;
   /** Called before each round. Rejects like `waitUntilReady` if the recovery from the previous one has not lasted. */
   confirmRecovery?(next: Round): Promise<void>;
+  /** Whether a program of the target has exited since `time`, although no fault has ended it. */
+  hasExitedSince?(time: number): boolean;
   /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */
   hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean>;
 }

@@ -19,13 +19,7 @@ export type { CheckedService } from '../service/workload-source.js';
 export { describeSlowness, measureCpuShare } from '../service/slow-service.js';
 export { collectServiceFacts } from '../service/service-report.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
-export {
-  listFamilies,
-  listGroups,
-  listNodes,
-  listWatchedUnits,
-  markGuessedGroups,
-} from '../service/project.js';
+export { listGroups, listNodes, listWatchedUnits, markGuessedGroups } from '../service/project.js';
 export type { Service } from '../service/project.js';
 export { ServiceDownError } from '../service/unit-watch.js';
 export { summarizeError } from '../service/error-summary.js';

@@ -22,6 +22,8 @@ export type Evaluation = Pick<EvaluatedRun, 'anomalies' | 'anomalyAt'> & {
 };
 
 export type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> & {
+  /** Whether an acknowledged write may wait in a queue, which a later round can lose. */
+  readonly mayHaveQueue: boolean;
   /** How long no missing write had arrived when the check gave up on the lost ones. */
   readonly lateWriteMs: number;
   /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
@@ -89,19 +91,19 @@ export function withoutNodes(history: History): History {
 /** `recoveryMs` is the full recovery time, which some reruns do not use. */
 export function explainAnomaly(run: FaultRun & Evaluation, recoveryMs: number): AnomalyDetails {
   const { hasAnomaly, runError, history } = run;
-  const isProject = run.project !== undefined;
-  const isEachRoundVerified = isProject
+  const mayHaveQueue = run.lateWriteMs !== undefined;
+  const isEachRoundVerified = mayHaveQueue
     ? run.isAnomalyNew
     : history.operations.length <= shortHistoryMax;
   return {
     // If every round was verified, the search for the smallest schedule starts with the last.
     anomalyAt: hasAnomaly && isEachRoundVerified ? undefined : run.anomalyAt,
     isLastRoundSuspected:
-      isProject && isEachRoundVerified && (hasAnomaly || runError !== undefined),
+      mayHaveQueue && isEachRoundVerified && (hasAnomaly || runError !== undefined),
+    mayHaveQueue,
     lateWriteMs: run.lateWriteMs ?? (hasAnomaly ? confirmationMs : finalConfirmationMs),
     stalledWrites: countStalledWrites(run, run.healedAt),
-    shortRecoveryMs:
-      run.lateWriteMs === undefined ? undefined : findShortRecoveryMs(run, recoveryMs),
+    shortRecoveryMs: mayHaveQueue ? findShortRecoveryMs(run, recoveryMs) : undefined,
   };
 }
 
@@ -133,7 +135,7 @@ function findShortRecoveryMs(
     (anomalies[0] === 'not-recovered' && runError?.details['isFinal'] !== true);
   const recoveries = [
     ...periods.slice(0, -1).map(({ to, healingAt = to }) => to - healingAt),
-    ...(project?.table ?? []).map((row) => row.recoveryMs ?? 0),
+    ...project.table.map((row) => row.recoveryMs ?? 0),
   ];
   const shortMs = Math.max(
     shortRecoveryMsMin,

@@ -39,11 +39,10 @@ export function createPartition(
   return { kind, nodes, peers: peers.toSorted(), ...(shape === 'one-way' && { oneWay: true }) };
 }
 
-export function identifyShape(
-  { nodes, peers, oneWay }: Partial<Partition> & Pick<Partition, 'nodes'>,
+function identifyShape(
+  { nodes, peers, oneWay }: Partition,
   { targets, others }: ServiceLayout,
 ): PartitionShape {
-  if (peers === undefined) return 'isolation';
   const isAffected = (node: string): boolean => nodes.includes(node) || peers.includes(node);
   if (oneWay === true) return 'one-way';
   if (targets.length > 1 && !peers.some((node) => targets.includes(node))) return 'central';

@@ -1,16 +1,14 @@
-// Accompanies the rounds of a project with several services: it answers the questions of their plan, and summarizes
+// Accompanies the rounds of a project: it answers the questions of their plan, and summarizes
 // what they have shown about each service.
 import type { ClusterError } from '@corral/kit';
 import type { RoundsRun } from '../engine/runner.js';
 import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
 import { listFaultRows, noRecovery } from './fault-effects.js';
-import type { ServiceFaultKind } from './fault-kinds.js';
 import { toUntestedRow } from '../report/fault-table.js';
 import type { FaultRow } from '../report/fault-table.js';
-import type { GeneratorOptions } from './generate-schedule.js';
-import { listProjectGaps, listUntouchedServices } from './project-coverage.js';
-import { ProjectPlan } from './project-plan.js';
+import { listUntouchedServices } from './coverage.js';
+import type { ProjectObserver } from './fault-plan.js';
 import { withoutJobs } from './project.js';
 import type { Service } from './project.js';
 import { ReadSampler } from './read-sampler.js';
@@ -23,7 +21,6 @@ export type ProjectSummary = {
   /** The nodes of the jobs that completed after the first fault, which may therefore have ended them. */
   readonly lateJobs: readonly string[];
   readonly untouched: readonly Service[];
-  readonly gaps: ReturnType<typeof listProjectGaps>;
   /** What points to the service that has broken. Empty unless the run has failed. */
   readonly clues: readonly string[];
   /** The writes per second to which the clients slowed down, if they had to. */
@@ -38,39 +35,30 @@ type Baseline = { readonly writers: readonly string[]; readonly primaries: reado
 const queuedMs = 2_000;
 
 export class ProjectRun implements AsyncDisposable {
-  readonly plan: ProjectPlan;
+  readonly observer: ProjectObserver;
   readonly #service: FaultableService;
   readonly #target: ServiceTarget;
   readonly #sampler: ReadSampler;
   readonly #hasRejectingNodes: boolean;
 
-  constructor(
-    service: FaultableService,
-    target: ServiceTarget,
-    options: GeneratorOptions,
-    { writers, primaries }: Baseline,
-  ) {
+  constructor(service: FaultableService, target: ServiceTarget, { writers, primaries }: Baseline) {
     const { layout } = target;
     this.#service = service;
     this.#target = target;
     this.#sampler = new ReadSampler(target.clients);
     this.#hasRejectingNodes = writers.length > 0 && writers.length < layout.clientNodes.length;
     target.verifiesEveryRound = true;
-    this.plan = new ProjectPlan(layout, options, {
-      primaries: layout.targets.length === 1 ? [] : primaries,
+    this.observer = {
+      primaries,
       hasNoPrimary: target.hasNoPrimary,
-      listJobs: async () => (await service.listJobs?.()) ?? [],
-      listDataNodes: async () => (await service.listDataNodes?.()) ?? layout.diskTargets,
+      service,
       hasQueuedWrites: (time) => this.#hasQueuedWrites(time),
       onRandomRounds: () => (target.verifiesEveryRound = false),
-    });
+    };
   }
 
-  /** `coverage` is absent for a replay, which has no plan to compare with. */
-  async summarize(
-    run: RoundsRun,
-    coverage?: { readonly requested: readonly ServiceFaultKind[]; readonly endReason: string },
-  ): Promise<ProjectSummary> {
+  /** `endReason` says why a generated schedule had no more rounds. */
+  async summarize(run: RoundsRun, endReason = 'not in the schedule'): Promise<ProjectSummary> {
     const { injected, periods, hasAnomaly, runError } = run;
     const { clients, exits } = this.#target;
     const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
@@ -87,12 +75,7 @@ export class ProjectRun implements AsyncDisposable {
     });
     const untouched = listUntouchedServices(layout, injected);
     const explainUntouched = ({ unit }: Service): string =>
-      unit in layout.nodesByUnit
-        ? (coverage?.endReason ?? 'not in the schedule')
-        : 'not among the checked units';
-    const singleFailures = this.plan.singleFailures.filter(({ services }) =>
-      services.every(({ nodes }) => !nodes.some((node) => jobNodes.includes(node))),
-    );
+      unit in layout.nodesByUnit ? endReason : 'not among the checked units';
     const throttled = clients.find((workload) => workload[probe].verifier?.isThrottled);
     return {
       table: [
@@ -111,15 +94,6 @@ export class ProjectRun implements AsyncDisposable {
       ),
       lateJobs: this.#service.listLateJobs?.() ?? [],
       untouched,
-      gaps:
-        coverage === undefined
-          ? { major: [], minor: [] }
-          : listProjectGaps(
-              injected,
-              layout,
-              { singleFailures, kinds: coverage.requested },
-              coverage.endReason,
-            ),
       clues:
         hasAnomaly || runError?.code === 'E_TIMEOUT'
           ? ((await this.#service.findClues?.(periods.at(-1)?.from ?? 0).catch(() => [])) ?? [])

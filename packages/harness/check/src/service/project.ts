@@ -33,14 +33,6 @@ export type ServiceLayout = Layout &
     readonly isProbed?: boolean;
   };
 
-/** Whether the project is an application with several parts, and not just one replicated service. */
-export function hasSeveralServices({ services }: Pick<ServiceLayout, 'services'>): boolean {
-  // Containers that all run one program on volumes of their own are replicas, whatever their names are.
-  const areReplicas =
-    listGroups(services).length === 1 && services.every(({ hasVolume }) => hasVolume);
-  return !areReplicas && listFamilies(services).length > 1;
-}
-
 /** Whether the project has more than the group that the clients use. A request may then go anywhere, or wait in a queue. */
 export function hasOtherServices({ services, clientNodes }: ServiceLayout): boolean {
   return (
@@ -73,18 +65,6 @@ export function listGroups(services: readonly Service[]): readonly (readonly Ser
   return [...groupBy(services, ({ group }) => group).values()];
 }
 
-/**
- * Joins the services of a group that are only numbered copies, such as db-1 and db-2, or db-a and db-b. The others
- * may have different jobs, although they start with the same program.
- */
-export function listFamilies(services: readonly Service[]): readonly (readonly Service[])[] {
-  const groups = groupBy(
-    services,
-    ({ group, name }) => `${group} ${name.replaceAll(/\d+|[-_.][a-z]$/g, '')}`,
-  );
-  return [...groups.values()];
-}
-
 /** The nodes of a group are certainly replicas if its units are among `namedUnits`, or if one service runs on them all. */
 export function markGuessedGroups(
   services: readonly Service[],
@@ -97,10 +77,6 @@ export function markGuessedGroups(
   return services.map((service) =>
     guessed.flat().includes(service) ? { ...service, isGroupGuessed: true } : service,
   );
-}
-
-export function hasData(services: readonly Service[], dataNodes: readonly string[]): boolean {
-  return listNodes(services).some((node) => dataNodes.includes(node));
 }
 
 /** Whether a fault of the service's nodes would also hit another service. */

@@ -1,5 +1,5 @@
 // Plans the faults for the user's service, runs them, and reports what they left out.
-import { ClusterError } from '@corral/kit';
+import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import {
@@ -11,16 +11,12 @@ import {
   tooShortReason,
 } from '../engine/runner.js';
 import type { RoundPlan, RoundSource, RoundsRun } from '../engine/runner.js';
-import { describeSituation } from '../engine/schedule.js';
 import type { Schedule } from '../engine/schedule.js';
 import { describeGaps } from '../report/facts.js';
-import { listCoverageGaps } from './coverage.js';
-import { defaultServiceFaults, explainExcluded, serviceFaultKinds } from './fault-kinds.js';
+import { defaultServiceFaults, listAvailableKinds, requireAvailable } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
-import { hasSeveralServices } from './project.js';
-import type { ServiceLayout } from './project.js';
-import { generateRounds, listSituations } from './generate-schedule.js';
-import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
+import { FaultPlan } from './fault-plan.js';
+import type { PlanOptions } from './fault-plan.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { ProjectRun } from './project-run.js';
 import type { ProjectSummary } from './project-run.js';
@@ -35,7 +31,7 @@ export type FaultRunOptions = {
   readonly seed: number;
   /** No fault is held beyond this time, but the last recovery may exceed it. */
   readonly forMs: number;
-  /** Default: those of power-loss, kill, kill-unit, pause and partition that the cluster supports. */
+  /** Default: those of power-loss, kill, kill-unit, pause, partition and ip-change that the cluster supports. */
   readonly faults?: readonly ServiceFaultKind[] | undefined;
   /** Adds `corrupt` to the kinds, and limits it to the files that match this pattern. */
   readonly corrupt?: string | undefined;
@@ -68,25 +64,18 @@ export type FaultRun = RoundsRun &
     readonly untouchedServices: readonly string[];
     /** The services whose shared volumes no power loss reaches. */
     readonly sharingServices: readonly string[];
-    /** Set for a project with several services. */
-    readonly project: ProjectSummary | undefined;
+    readonly project: ProjectSummary;
   };
 
 export type PreparedOptions = FaultRunOptions &
-  TargetOptions & {
-    /** Runs every situation in full, even if that takes longer than `forMs`. */
-    readonly runsAllSituations?: boolean;
-    /** How long the service was left alone after its setup. That counts toward the rest before the first round. */
-    readonly idleMs?: number;
+  TargetOptions &
+  Pick<PlanOptions, 'runsAllSituations' | 'idleMs'> & {
     /** Called before the first round, with the nodes that acknowledge writes if the clients are known to use them. */
     readonly onReady?: (
       writers: readonly string[] | undefined,
       primaries: readonly string[],
     ) => void;
   };
-
-/** The rest before the first round. A service may accept writes before its nodes have all found each other. */
-const warmUpMs = 6_000;
 
 /**
  * Throws `ClusterError` E_CONFIG or E_FAULT_UNAVAILABLE if the options do not fit the cluster. The returned
@@ -97,15 +86,14 @@ export function prepareFaults(
   options: PreparedOptions,
 ): (workloads: readonly RunningWorkload[], hasNoPrimary?: boolean) => Promise<FaultRun> {
   const { layout = service.layout } = options;
-  const { seed, forMs: timeMs, faults, corrupt: corruptFiles, schedule, signal } = options;
+  const { forMs: timeMs, faults, corrupt: corruptFiles, schedule, signal } = options;
   const optional = corruptFiles === undefined ? [] : (['corrupt'] as const);
   for (const kind of [...(faults ?? []), ...optional]) requireAvailable(kind, layout);
   if (schedule !== undefined) requireMatchingLayout(schedule, layout);
-  const requested = [...new Set([...(faults ?? defaultServiceFaults), ...optional])];
-  const kinds = requested.filter((kind) => explainExcluded(kind, layout) === undefined);
-  const isGenerated = schedule === undefined && kinds.length > 0;
-  const generatorOptions = { seed, kinds, corruptFiles };
+  const kinds = [...new Set([...(faults ?? defaultServiceFaults), ...optional])];
+  const isGenerated = schedule === undefined && listAvailableKinds(kinds, layout).length > 0;
   return async (workloads, hasNoPrimary = false) => {
+    const servingSince = systemClock.now();
     const target = new ServiceTarget(service, workloads, { ...options, hasNoPrimary });
     const observe = async () => {
       using _ = options.watchRecovery?.();
@@ -118,19 +106,15 @@ export function prepareFaults(
       ? await target.measureBaseline().then(() => undefined, asClusterError)
       : undefined;
     options.onReady?.(target.usesNodes ? writers : undefined, primaries);
-    await using project =
-      layout.isProbed === true || hasSeveralServices(layout)
-        ? new ProjectRun(service, target, generatorOptions, { writers, primaries })
-        : undefined;
-    const planRounds = async (): Promise<RoundPlan<RoundSource>> => {
+    await using project = new ProjectRun(service, target, { writers, primaries });
+    const planRounds = (): RoundPlan<RoundSource> => {
       if (target.isAnomalous || baselineError) return { first: [] };
       if (schedule !== undefined) return planReplay(schedule);
-      if (!isGenerated) return planWithoutFaults(timeMs);
-      if (project !== undefined) return project.plan.create(options.runsAllSituations === true);
-      const primary = hasNoPrimary ? 'none' : primaries.length > 0 ? 'known' : 'unknown';
-      return planService(layout, { ...generatorOptions, primary }, options);
+      const planOptions = { ...options, kinds, corruptFiles, servingSince };
+      const plan = new FaultPlan(layout, planOptions, project.observer);
+      return isGenerated ? plan : { ...planWithoutFaults(timeMs), gaps: plan.gaps };
     };
-    const run = await runRounds(target, await planRounds(), { ...options, timeMs });
+    const run = await runRounds(target, planRounds(), { ...options, timeMs });
     let runError = baselineError ?? run.runError;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
     if (isGenerated && Object.keys(run.faults).length === 0 && !target.isAnomalous)
@@ -149,16 +133,11 @@ export function prepareFaults(
     for (const { subject, reason } of trafficGaps) notCovered.push(`${subject} (${reason})`);
     await target.updateExits();
     const ending = { ...run, hasAnomaly, runError };
-    const coverage = schedule === undefined ? { requested, endReason } : undefined;
-    const summary = await project?.summarize(ending, coverage);
-    const jobs = summary?.jobs ?? [];
+    const summary = await project.summarize(ending, schedule === undefined ? endReason : undefined);
+    const { jobs } = summary;
     const omitted = (service.userUnits ?? []).filter(
       (unit) => !(unit in layout.nodesByUnit) && !jobs.some((job) => job.unit === unit),
     );
-    const serviceGaps =
-      project === undefined && coverage !== undefined
-        ? listCoverageGaps(run, layout, requested, endReason)
-        : [];
     return {
       ...ending,
       unexpectedExits: target.exits.describe(run.periods),
@@ -175,54 +154,13 @@ export function prepareFaults(
       sharingServices: layout.services.flatMap(({ name, sharesVolume }) =>
         sharesVolume === true ? name : [],
       ),
-      untouchedServices: (
-        summary?.untouched ?? layout.services.filter(({ unit }) => omitted.includes(unit))
-      ).map(({ name }) => name),
+      untouchedServices: summary.untouched.map(({ name }) => name),
       notCovered: [
         ...(omitted.length === 0 ? [] : [`${omitted.join(' and ')} (not among the checked units)`]),
-        ...(summary?.gaps.major ?? []),
         ...run.notCovered,
         ...notCovered,
         ...target.exits.notCovered,
-        ...(summary?.gaps.minor ?? serviceGaps),
       ],
     };
   };
-}
-
-/** Plans the rounds of a single replicated service. */
-function planService(
-  layout: ServiceLayout,
-  generatorOptions: GeneratorOptions & { readonly primary: PrimaryKnowledge },
-  { idleMs = 0, forMs, runsAllSituations = false }: PreparedOptions,
-): RoundPlan {
-  const { kinds, primary } = generatorOptions;
-  const situations = listSituations(layout, kinds, primary).map((round, i) => ({
-    ...round,
-    ...(i === 0 && { restMs: Math.min(warmUpMs - idleMs, Math.round(forMs / 10)) }),
-    // Only a round with a group gives up a pointless wait early. With a primary, that wait may be a failover.
-    ...(primary === 'none' && { group: layout.targets }),
-  }));
-  const first = runsAllSituations ? situations : [];
-  function* generateLater() {
-    yield* situations.slice(first.length);
-    yield* generateRounds(layout, generatorOptions);
-  }
-  return {
-    first,
-    later: generateLater(),
-    expected: situations.flatMap((round) => describeSituation(round) ?? []),
-  };
-}
-
-function requireAvailable(kind: ServiceFaultKind, layout: ServiceLayout): void {
-  if (!serviceFaultKinds.includes(kind)) {
-    const message = `unknown fault "${kind}"; expected one of: ${serviceFaultKinds.join(' ')}`;
-    throw new ClusterError('E_CONFIG', message);
-  }
-  const reason = explainExcluded(kind, layout);
-  if (reason === undefined) return;
-  throw new ClusterError('E_FAULT_UNAVAILABLE', `cannot use ${kind} on ${layout.unit}: ${reason}`, {
-    remedies: [`change the cluster file, or leave ${kind} out of the faults`],
-  });
 }

@@ -132,7 +132,7 @@ export async function runServiceCheck(
   return {
     ...run,
     ...explainAnomaly(run, withinMs),
-    project: run.project && isProbed ? markIndependentServices(run.project, layout) : run.project,
+    project: isProbed ? markIndependentServices(run.project, layout) : run.project,
     notCovered: [...faultRun.notCovered, ...describeGaps(gaps)],
     tookMs,
     clientCrashes: source.crashes?.count ?? 0,

@@ -25,7 +25,7 @@ export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFact
   });
   const isRecovered = error === undefined && run.isRecovered;
   const flags = [
-    project?.isProbeShallow === true && 'shallow-probe',
+    project.isProbeShallow === true && 'shallow-probe',
     run.stalledWrites !== undefined && 'stalled-writes',
     facts.findings.length > 0 && !setup.hasRecoveryCommand && 'no-recovery-command',
   ] as const;
@@ -44,13 +44,13 @@ export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFact
       ...listNotes(run),
       ...(hasStoppedWorking ? blameNewAddress(run.injected, setup.containers) : []),
     ],
-    table: project?.table ?? [],
+    table: project.table,
     details: {
       ...facts.details,
       tookMs: Math.round(run.tookMs),
       recovered: isRecovered ? 'yes' : facts.findings.length > 0 ? 'no' : 'unknown',
       ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
-      ...(project?.reducedRate !== undefined && { reducedRate: project.reducedRate }),
+      ...(project.reducedRate !== undefined && { reducedRate: project.reducedRate }),
       ...(copies && { copies: copies.join(', ') }),
       ...(damage.length > 0 && { damage: damage.join('; ') }),
       ...(clientCrashes > 0 && { clientCrashes }),
@@ -84,14 +84,14 @@ function listGaps(run: ServiceRun): readonly Gap[] {
 function listNotes(run: ServiceRun): readonly Note[] {
   const { project, warnings = [] } = run;
   const named = [
-    { kind: 'completed', names: project?.lateJobs ?? [] },
+    { kind: 'completed', names: project.lateJobs },
     { kind: 'untouched', names: Object.keys(run.faults).length === 0 ? [] : run.untouchedServices },
     { kind: 'silent', names: run.silentNodes },
   ] as const;
   return [
     ...run.unexpectedExits.map((text) => ({ kind: 'unexpected-exit', text }) as const),
     ...run.manualRecoveries.map((text) => ({ kind: 'manual-recovery', text }) as const),
-    ...(project?.clues ?? []).map((text) => ({ kind: 'clue', text }) as const),
+    ...project.clues.map((text) => ({ kind: 'clue', text }) as const),
     ...warnings.map((text) => ({ kind: 'warning', text }) as const),
     ...named.filter(({ names }) => names.length > 0),
   ];

@@ -34,6 +34,10 @@ export interface FaultableService extends FaultInjector, ExitSource, RecoveryHos
   readonly userUnits?: readonly string[];
   /** Returns the nodes on which a service has written to its disk. Default: the layout's `diskTargets`. */
   listDataNodes?(): Promise<readonly string[]>;
+  /** Returns the sets of nodes that lose power together, because they share written data. */
+  listPowerSets?(): Promise<readonly (readonly string[])[]>;
+  /** Returns the nodes to which another container is connected, or has been in the last minute. */
+  listServerNodes?(): Promise<readonly string[]>;
   /** Returns the nodes of the jobs that have completed after the first fault. */
   listLateJobs?(): readonly string[];
   /** Called when the service has recovered from a round. */
@@ -274,6 +278,10 @@ export class ServiceTarget implements Target {
         (await this.#service.findUnhealthy?.(this.#recoveryMs, signal, isThorough)) ?? [];
       if (unhealthy.length > 0) throw this.#toError('unhealthy', unhealthy.join('; '));
     });
+  }
+
+  hasExitedSince(time: number): boolean {
+    return this.exits.all.some(({ at }) => at >= time);
   }
 
   /** Reads the remaining exits of all services. */

@@ -1,150 +1,125 @@
 // The rounds in which one service of a project fails while the others run, or while its queue fills.
 import type { Round, ScheduledFault } from '../engine/schedule.js';
-import type { ServiceFaultKind } from './fault-kinds.js';
-import {
-  hasData,
-  listFamilies,
-  listGroups,
-  listNodes,
-  listTargetServices,
-  sharesNodes,
-} from './project.js';
-import type { Service, ServiceLayout } from './project.js';
-
-export type SingleFailure = {
-  readonly mode: Mode;
-  readonly services: readonly Service[];
-  /** Whether all replicas of the services fail. */
-  readonly isWhole: boolean;
-  readonly round: Round;
-};
+import { hasData, isStore, listPowerLossNodes } from './project-facts.js';
+import type { ProjectFacts } from './project-facts.js';
+import { listGroups, listNodes, listTargetServices, sharesNodes } from './project.js';
+import type { Service } from './project.js';
 
 /** The kinds of fault that can cause each failure, the best one first. */
 const kindsByMode = {
   crash: ['kill-unit', 'kill'],
-  silence: ['pause', 'partition'],
+  silence: ['pause'],
   'power-loss': ['power-loss'],
+  cut: ['partition'],
 } as const;
 
 type Mode = keyof typeof kindsByMode;
 
 /** A silence outlasts the default timeout of a request, and the shorter ones of most drivers. */
 const silenceMs = 5_000;
-const singleRestMs = 1_500;
+/** After a restart, the engine extends this rest. */
+export const singleRestMs = 500;
 const backlogMs = 2_000;
 export const backlogSuffix = '-with-backlog';
 
-/** The services with data come first. In each group, one replica fails before all of them do. */
-export function listSingleFailures(
-  layout: ServiceLayout,
-  kinds: readonly ServiceFaultKind[],
-  dataNodes: readonly string[],
-): readonly SingleFailure[] {
-  const listModes = (services: readonly Service[]): readonly Mode[] =>
-    hasData(services, dataNodes) ? ['crash', 'silence', 'power-loss'] : ['crash', 'silence'];
-  const fail = (services: readonly Service[], mode: Mode, node?: string): SingleFailure | [] => {
-    const round = createRound(layout, kinds, services, mode, node);
-    return round === undefined ? [] : { mode, services, isWhole: node === undefined, round };
-  };
-  const failWhole = (services: readonly Service[]): readonly SingleFailure[] =>
-    listModes(services).flatMap((mode) => fail(services, mode));
-  /** The replicas take turns, so that each service fails at least once. */
-  const failReplicas = (family: readonly Service[]): readonly SingleFailure[] => {
-    const modes = listModes(family);
-    const turns = Array.from({ length: Math.max(modes.length, family.length) }, (_, i) => i);
-    return turns.flatMap((i) => {
-      const services = family.filter((_, j) => j === i % family.length);
-      const nodes = listNodes(services);
-      return fail(services, modes[i] ?? 'crash', nodes[i % nodes.length]);
-    });
-  };
-  const targets = listTargetServices(layout);
-  const subjects = listGroups(targets).flatMap((group) => {
-    const isShared = group.some((service) => sharesNodes(layout, service));
-    const families = isShared ? group.map((service) => [service]) : listFamilies(group);
+/**
+ * Each service fails alone, so that a wrong guess of its group costs it no round. The stores come first. One replica
+ * of a service fails before all of them do, and then comes the whole group.
+ */
+export function listSingleFailures(facts: ProjectFacts): readonly Round[] {
+  const targets = listTargetServices(facts.layout);
+  const subjects = listGroups(targets).flatMap((group) => [
+    ...group.map((service) => [service]),
     // The failure of all targets has a round of its own.
-    const isPart = families.length > 1 && !isShared && group.length < targets.length;
-    return [
-      ...families.map((services) => ({ services, isReplicated: listNodes(services).length > 1 })),
-      ...(isPart ? [{ services: group, isReplicated: false }] : []),
-    ];
-  });
+    ...(group.length > 1 && group.length < targets.length ? [group] : []),
+  ]);
+  const rank = (services: readonly Service[]): number => Number(!isStore(services, facts));
   return subjects
-    .toSorted((a, b) => listModes(b.services).length - listModes(a.services).length)
-    .flatMap(({ services, isReplicated }) => [
-      ...(isReplicated ? failReplicas(services) : []),
-      ...failWhole(services),
-    ]);
+    .toSorted((a, b) => rank(a) - rank(b))
+    .flatMap((services) => listFailures(services, facts))
+    .map((fault) => ({
+      restMs: singleRestMs,
+      holdMs: fault.kind === 'pause' || fault.kind === 'partition' ? silenceMs : 0,
+      faults: [{ ...fault, when: 'writing' }],
+    }));
 }
 
 /**
- * Crashes each other service while the `consumers` of a queue are paused, and each worker just after its pause. A queue
+ * Crashes each other service while the consumers of a queue are paused, and each worker just after its pause. A queue
  * with a fast worker is nearly always empty, and that worker idle, so a crash alone would rarely lose anything.
  */
-export function listCrashesWithBacklog(
-  layout: ServiceLayout,
-  kinds: readonly ServiceFaultKind[],
-  dataNodes: readonly string[],
-  consumers: readonly Service[],
-): readonly Round[] {
-  if (consumers.length === 0 || !kinds.includes('pause')) return [];
+export function listCrashesWithBacklog(facts: ProjectFacts): readonly Round[] {
+  const targets = listTargetServices(facts.layout);
+  const consumers = targets.filter(({ nodes }) =>
+    nodes.every((node) => facts.consumerNodes.includes(node)),
+  );
+  if (consumers.length === 0) return [];
   // The pause of a database stops a worker too, so the workers suffice.
-  const workers = consumers.filter((service) => !hasData([service], dataNodes));
+  const workers = consumers.filter((service) => !isStore([service], facts));
   const nodes = listNodes(workers.length > 0 ? workers : consumers);
   const pause = { kind: 'pause', nodes, atMs: 0, when: 'writing' } as const;
-  const others = listTargetServices(layout).filter(
-    ({ unit }) => !consumers.some((consumer) => consumer.unit === unit),
-  );
   const crashAfter = (first: ScheduledFault, services: readonly Service[]): Round | [] => {
-    const powerLoss = hasData(services, dataNodes)
-      ? createRound(layout, kinds, services, 'power-loss', undefined)
-      : undefined;
-    const [fault] =
-      (powerLoss ?? createRound(layout, kinds, services, 'crash', undefined))?.faults ?? [];
-    if (fault === undefined) return [];
-    const { when: _when, ...crash } = fault;
+    const group = listNodes(services);
+    const [crash] = [
+      ...(isStore(services, facts)
+        ? createFaults('power-loss', services, group, facts)
+        : []
+      ).filter((loss) => !loss.nodes.some((node) => first.nodes.includes(node))),
+      ...createFaults('crash', services, group, facts),
+    ];
+    if (crash === undefined) return [];
     const faults = [first, { ...crash, atMs: backlogMs }];
-    return {
-      name: `${crash.kind}${backlogSuffix}`,
-      restMs: singleRestMs,
-      holdMs: backlogMs,
-      faults,
-    };
+    const name = `${crash.kind}${backlogSuffix}`;
+    return { name, group, restMs: singleRestMs, holdMs: backlogMs, faults };
   };
   return [
-    ...listFamilies(others)
+    ...listGroups(targets.filter((service) => !consumers.includes(service)))
       .toSorted((a, b) => listNodes(a).length - listNodes(b).length)
       .flatMap((services) => crashAfter(pause, services)),
-    ...listFamilies(workers).flatMap((services) =>
+    ...listGroups(workers).flatMap((services) =>
       crashAfter({ ...pause, nodes: listNodes(services), healAtMs: backlogMs }, services),
     ),
   ];
 }
 
-/** Returns undefined if none of `kinds` can cause the failure without hitting another service. */
-function createRound(
-  layout: ServiceLayout,
-  kinds: readonly ServiceFaultKind[],
+function listFailures(
   services: readonly Service[],
+  facts: ProjectFacts,
+): readonly ScheduledFault[] {
+  const nodes = listNodes(services);
+  const modes = (Object.keys(kindsByMode) as Mode[]).filter(
+    (mode) => mode !== 'power-loss' || hasData(services, facts),
+  );
+  const failures = modes.flatMap((mode) => createFaults(mode, services, nodes, facts));
+  if (services.length > 1 || nodes.length === 1) return failures;
+  // A replica is cut off only if the service has nothing else to be cut off from.
+  const hasCut = failures.some(({ kind }) => kind === 'partition');
+  const replicaFailures = modes
+    .filter((mode) => mode !== 'cut' || !hasCut)
+    .flatMap((mode, i) => createFaults(mode, services, [nodes[i % nodes.length] ?? ''], facts));
+  return [...replicaFailures, ...failures];
+}
+
+/** Returns one fault on `nodes`, or none if the kinds cannot cause the failure without ending another service too. */
+function createFaults(
   mode: Mode,
-  node: string | undefined,
-): Round | undefined {
+  services: readonly Service[],
+  nodes: readonly string[],
+  facts: ProjectFacts,
+): readonly ScheduledFault[] {
+  const { layout, kinds } = facts;
   const unit = services.find((service) => sharesNodes(layout, service))?.unit;
   const candidates = kindsByMode[mode].slice(0, unit === undefined ? undefined : 1);
   const kind = candidates.find((candidate) => kinds.includes(candidate));
-  const nodes = (node === undefined ? listNodes(services) : [node]).filter(
-    (name) => kind !== 'power-loss' || layout.diskTargets.includes(name),
-  );
-  if (kind === undefined || nodes.length === 0 || (kind === 'power-loss' && unit !== undefined))
-    return undefined;
-  const peers = [...layout.targets, ...layout.others].filter((name) => !nodes.includes(name));
-  const fault: ScheduledFault = {
-    kind,
-    nodes,
-    ...(unit !== undefined && { unit }),
-    ...(kind === 'partition' && { peers }),
-    atMs: 0,
-    when: 'writing',
-  };
-  return { restMs: singleRestMs, holdMs: mode === 'silence' ? silenceMs : 0, faults: [fault] };
+  if (kind === 'partition') {
+    const isOther = (node: string): boolean => !nodes.includes(node);
+    const peers = [...layout.targets, ...layout.others].filter(isOther).sort();
+    const isAlone = ![...listNodes(layout.services), ...layout.central].some(isOther);
+    return isAlone ? [] : [{ kind, nodes, peers, atMs: 0 }];
+  }
+  if (kind === 'power-loss') {
+    const hit = listPowerLossNodes(nodes, facts);
+    return unit !== undefined || hit.length === 0 ? [] : [{ kind, nodes: hit, atMs: 0 }];
+  }
+  return kind === undefined ? [] : [{ kind, nodes, ...(unit !== undefined && { unit }), atMs: 0 }];
 }

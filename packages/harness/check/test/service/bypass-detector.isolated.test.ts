@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { FaultInjector } from '../../src/engine/target.js';
 import type { Fault, FaultRecord } from '../../src/faults.js';
 import { BypassDetector } from '../../src/service/bypass-detector.js';
-import { listSituations } from '../../src/service/generate-schedule.js';
+import { listSituations } from '../../src/service/group-rounds.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { createFakeService, createWrite, layout } from '../support/fake-service.js';
 
@@ -78,6 +78,7 @@ it('gets an outage from a generated schedule, even if a node has no disk', () =>
     { ...layout, diskTargets: ['w1', 'w2'] },
     ['power-loss', 'kill'],
     'unknown',
+    false,
   );
 
   expect(crash).toMatchObject({

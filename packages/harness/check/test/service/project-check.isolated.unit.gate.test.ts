@@ -61,26 +61,29 @@ describe('a correct application', () => {
       untouchedServices: [],
     });
     const rows = run.project?.table.map(({ service, fault }) => `${service} ${fault}`) ?? [];
-    expect(rows.slice(0, 16)).toEqual([
+    expect(rows.slice(0, 20)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
         `${name} pause for 5 s`,
         `${name} power-loss`,
+        expect.stringMatching(`^${name} partition`) as string,
       ]),
       'api-1 crash',
       'api-2 pause for 5 s',
       'api crash',
       'api pause for 5 s',
+      expect.stringMatching(/^api partition/),
       ...[
         'worker crash',
         'worker pause for 5 s',
+        expect.stringMatching(/^worker partition/) as string,
         'queue power-loss with a backlog',
         'api crash with a backlog',
         'worker crash with a backlog',
         'all power-loss for 2 s',
       ],
     ]);
-    expect(rows).toHaveLength(16 + 4);
+    expect(rows).toHaveLength(20 + 4);
     expect(rows).toContainEqual(expect.stringMatching(/^\w+ partition from \w+ for \d+ s$/));
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
     expect(readSchedule(run.schedule)).toEqual(run.schedule);
@@ -189,13 +192,41 @@ describe('a correct application', () => {
     });
   });
 
-  it('lists the planned rounds first if the time did not suffice for them', async () => {
+  it('lists the planned rounds if the time did not suffice for them', async () => {
     const run = await check({}, { runsAllSituations: false, forMs: 12_000 });
 
-    expect(run.notCovered[0]).toMatch(
-      /kill-unit worker, pause worker \(the run was too short for these rounds\)$/,
+    const late = run.gaps.flatMap(({ kind, subject }) => (kind === 'out-of-time' ? subject : []));
+    expect(late).toEqual(expect.arrayContaining(['kill-unit worker', 'pause worker', 'kill']));
+    expect(late).not.toContain('kill-unit db');
+  });
+
+  it('has no gap that a longer time would close, or that leaves it undecided', async () => {
+    const { gaps } = await check({});
+
+    expect(gaps.filter(({ kind }) => kind !== 'limit' && kind !== 'left-out')).toEqual([]);
+  });
+
+  it('lets a restarted service run for as long as before the first fault, and no other', async () => {
+    const { periods } = await check({}, { rate: 100, faults: ['kill-unit', 'pause'] });
+
+    const [crash, pause, next] = periods;
+    expect(crash!.from).toBeGreaterThan(5_000);
+    expect(pause!.from - crash!.to).toBeGreaterThanOrEqual(Math.min(10_000, crash!.from - 500));
+    expect(next!.from - pause!.to).toBeLessThan(5_000);
+  });
+
+  it('keeps the end of a limited time for the changes of addresses', async () => {
+    const listServerNodes = () => Promise.resolve(['db', 'queue']);
+
+    const { injected, gaps, tookMs } = await check(
+      {},
+      { runsAllSituations: false, forMs: 240_000, faults: ['pause', 'ip-change'] },
+      { listServerNodes },
     );
-    expect(run.notCovered[0]).not.toContain('kill-unit db');
+
+    expect(describeRounds(injected.slice(-2))).toMatch(/^ip-change db .* ip-change queue /);
+    expect(gaps.map(({ kind }) => kind)).not.toContain('out-of-time');
+    expect(tookMs).toBeGreaterThan(180_000);
   });
 });
 
@@ -203,7 +234,7 @@ describe('a bug', () => {
   it.for([
     ['drops-job', 'lost', 'round 1: kill-unit db'],
     ['worker-never-reconnects', 'lost', 'round 1: kill-unit db'],
-    ['duplicates-job', 'duplicated', 'round 11: kill-unit worker'],
+    ['duplicates-job', 'duplicated', 'round 14: kill-unit worker'],
     [
       'volatile-queue',
       'lost',

@@ -1,7 +1,7 @@
 // Tests the aimed rounds of a service whose nodes are named like roles.
 import { expect, it } from 'vitest';
 import { resolveRoles, usesRoles } from '../../src/engine/layout.js';
-import { listSituations } from '../../src/service/generate-schedule.js';
+import { listSituations } from '../../src/service/group-rounds.js';
 
 it('aims at the actual primary, and not at the node with that name', () => {
   const targets = ['primary', 'replica-1', 'replica-2'];
@@ -16,7 +16,7 @@ it('aims at the actual primary, and not at the node with that name', () => {
     central: [],
   };
 
-  const rounds = listSituations(layout, ['partition', 'kill'], 'known').filter((round) =>
+  const rounds = listSituations(layout, ['partition', 'kill'], 'known', false).filter((round) =>
     usesRoles(round, layout),
   );
 

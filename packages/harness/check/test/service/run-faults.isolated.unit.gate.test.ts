@@ -56,14 +56,17 @@ it('overlaps the faults of a round, and waits for the recovery before the next r
   });
 });
 
-it('shortens the last round to the time that is left, and does not count it as a long fault', async () => {
-  const { periods, notCovered } = await run(createFakeService(), {
+it('ends the last round when the time is up, and lists the rounds that the time has left out', async () => {
+  const { periods, gaps } = await run(createFakeService(), {
     forMs: 40_000,
     faults: ['partition'],
   });
 
   expect(periods.at(-1)?.to).toBe(40_500);
-  expect(notCovered.join()).toContain('a fault of 45 s on w1 or w2 or w3 (the run was too short)');
+  expect(gaps.flatMap(({ kind, subject }) => (kind === 'out-of-time' ? subject : []))).toEqual([
+    'isolated-primary',
+    'partition w1,w2,w3 -x- n1',
+  ]);
 });
 
 it('names a node whose unit does not return, and injects nothing more', async () => {
@@ -264,11 +267,15 @@ function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
   };
 }
 
-it('lists a generated fault that found nothing to hit as not covered', async () => {
+it('reports a planned fault that found nothing to hit as missed', async () => {
   const result = await run(createServiceWithoutUnit(), { forMs: 300_000 });
 
   expect(result.runError).toBeUndefined();
-  expect(result.gaps).toContainEqual(expect.objectContaining({ reason: 'found no process' }));
+  expect(result.gaps).toContainEqual({
+    kind: 'missed',
+    subject: 'kill-unit w1',
+    reason: 'found no process',
+  });
   expect(JSON.stringify(result.schedule)).not.toContain('kill-unit');
 });
 

@@ -1,18 +1,23 @@
-// Tests how a service's schedule is generated and summarized.
+// Tests how a service's schedule is generated.
 import { describe, expect, it } from 'vitest';
-import { listCoverageGaps } from '../../src/service/coverage.js';
-import { generateRounds, listSituations } from '../../src/service/generate-schedule.js';
-import type { GeneratorOptions } from '../../src/service/generate-schedule.js';
+import { generateRounds, listSituations } from '../../src/service/group-rounds.js';
+import type { GeneratorOptions } from '../../src/service/group-rounds.js';
 import { readSchedule, requireMatchingLayout } from '../../src/engine/parse-schedule.js';
 import { createPartition, listShapes } from '../../src/service/partitions.js';
 import { resolveRoles, toFaultSpecs } from '../../src/engine/layout.js';
 import { describeScheduledFault } from '../../src/engine/schedule.js';
 import type { Round } from '../../src/engine/schedule.js';
 import { parseFault } from '../../src/parse-fault.js';
-import { defaultServiceFaults, serviceFaultKinds } from '../../src/service/fault-kinds.js';
+import {
+  defaultServiceFaults,
+  listAvailableKinds,
+  serviceFaultKinds,
+} from '../../src/service/fault-kinds.js';
 import type { ServiceLayout } from '../../src/service/project.js';
-import { layout, toRound } from '../support/fake-service.js';
+import { layout } from '../support/fake-service.js';
 
+const defaultKinds = listAvailableKinds(defaultServiceFaults, layout);
+const allKinds = listAvailableKinds(serviceFaultKinds, layout);
 const seeds = [1, 2, 3, 4, 5];
 
 function generate(
@@ -20,7 +25,7 @@ function generate(
   options: Partial<GeneratorOptions> = {},
   nodes = layout,
 ): readonly Round[] {
-  const rounds = generateRounds(nodes, { seed: 1, kinds: defaultServiceFaults, ...options });
+  const rounds = generateRounds(nodes, { seed: 1, kinds: defaultKinds, ...options });
   return Array.from({ length: count }, () => rounds.next().value);
 }
 
@@ -41,7 +46,7 @@ describe('a generated schedule', () => {
       const rounds = generate(6, { seed });
 
       expect(new Set(rounds.flatMap(({ faults }) => faults.map(({ kind }) => kind)))).toEqual(
-        new Set(defaultServiceFaults),
+        new Set(defaultKinds),
       );
       expect(rounds.map(({ name }) => name)).toContain('isolated-primary');
       expect(rounds.some(({ faults }) => faults.length === 2)).toBe(true);
@@ -49,39 +54,32 @@ describe('a generated schedule', () => {
   );
 
   it.for([1, 2, 3, 5, 30])(
-    'is valid, and in the end covers everything, with %i targets',
+    'is valid, and in the end kills a majority and all of %i targets',
     (count) => {
       const nodes = withTargets(count);
       const rounds = [
-        ...listSituations(nodes, defaultServiceFaults, 'known'),
+        ...listSituations(nodes, defaultKinds, 'known', true),
         ...generate(200, {}, nodes),
       ];
 
       requireMatchingLayout(readSchedule({ version: 1, rounds }), nodes);
-      expect(
-        listCoverageGaps(
-          { injected: rounds, tookTurns: false },
-          nodes,
-          defaultServiceFaults,
-          'too short',
-        ),
-      ).toEqual([
-        expect.stringMatching(/corrupt \(not requested\)$/),
-        ...(count === 1 ? ['failover (the service has one node)'] : []),
-      ]);
+      const kills = rounds.flatMap(({ faults }) => faults.filter(({ kind }) => kind === 'kill'));
+      expect(kills.map(({ nodes }) => nodes.length)).toEqual(
+        expect.arrayContaining([Math.floor(count / 2) + 1, count]),
+      );
     },
   );
 
-  it.for(serviceFaultKinds)('uses only %s if that is the only kind', (kind) => {
+  it.for(allKinds)('uses only %s if that is the only kind', (kind) => {
     const faults = [
-      ...listSituations(layout, [kind], 'known'),
+      ...listSituations(layout, [kind], 'known', true),
       ...generate(20, { kinds: [kind] }),
     ].flatMap((round) => round.faults);
 
     expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind]));
   });
 
-  it.for(serviceFaultKinds)('saves %s in a form that replays as valid faults', (kind) => {
+  it.for(allKinds)('saves %s in a form that replays as valid faults', (kind) => {
     const saved = JSON.parse(JSON.stringify(generate(20, { kinds: [kind] }))) as Round[];
 
     const specs = readSchedule({ version: 1, rounds: saved })
@@ -89,16 +87,6 @@ describe('a generated schedule', () => {
       .flatMap((fault) => toFaultSpecs(fault, layout));
 
     expect(specs.map((spec) => parseFault(spec))).toEqual(specs);
-  });
-
-  it('aims no power loss at a role if some node has no disk', () => {
-    const faults = listSituations(
-      { ...layout, diskTargets: ['w2'] },
-      defaultServiceFaults,
-      'known',
-    ).flatMap((round) => round.faults);
-
-    expect(faults.filter(({ kind }) => kind === 'power-loss')).toMatchObject([{ nodes: ['w2'] }]);
   });
 
   it('never hits a paused node with a second fault', () => {
@@ -153,21 +141,4 @@ it('has five shapes of partition for three targets', () => {
   expect(faults.flatMap((fault) => toFaultSpecs(fault, layout))).toMatchObject(
     [6, 4, 2, 2, 2].map((length) => ({ links: { length } })),
   );
-});
-
-it('lists what a run did not cover, with the reasons', () => {
-  const rounds = [toRound('kill w1'), { ...toRound('kill w2'), holdMs: 45_000 }];
-
-  expect(
-    listCoverageGaps(
-      { injected: rounds, tookTurns: true },
-      { ...layout, diskTargets: [] },
-      ['power-loss', 'kill', 'pause'],
-      'too short',
-    ),
-  ).toEqual([
-    'power-loss (no node of the service has a disk)',
-    'kill on 2 or 3 of 3 nodes, pause, a fault of 45 s on w1 or w3 (too short)',
-    expect.stringMatching(/^kill-unit, partition, .*corrupt \(not requested\)$/),
-  ]);
 });

@@ -3,8 +3,7 @@ import { expect, it } from 'vitest';
 import { toFaultSpecs } from '../../src/engine/layout.js';
 import { readSchedule, requireMatchingLayout } from '../../src/engine/parse-schedule.js';
 import { describeScheduledFault } from '../../src/engine/schedule.js';
-import { listCoverageGaps } from '../../src/service/coverage.js';
-import { generateRounds } from '../../src/service/generate-schedule.js';
+import { generateRounds } from '../../src/service/group-rounds.js';
 import { layout as base, toRound } from '../support/fake-service.js';
 
 const layout = { ...base, nodesByUnit: { 'db.service': base.targets, 'proxy.service': ['w3'] } };
@@ -28,14 +27,6 @@ it('lets the units of a node take turns', () => {
     expect.stringMatching(/^kill-unit db.service on w/),
     'kill-unit proxy.service on w3',
   ]);
-});
-
-it('lists a unit that was never killed as not covered', () => {
-  const run = { injected: [toRound('kill-unit w1')], tookTurns: false };
-
-  expect(listCoverageGaps(run, layout, ['kill-unit'], 'too short')).toContain(
-    'kill-unit of proxy.service (too short)',
-  );
 });
 
 it.for([

@@ -31,6 +31,7 @@ export function toProjectLayout(
       ...services.flatMap(({ nodes }) => nodes).filter((node) => !targets.includes(node)),
     ],
     central: [],
+    isCompose: true,
     clientNodes,
     defaultGroup: clientNodes,
     services,

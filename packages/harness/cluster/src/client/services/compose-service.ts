@@ -2,6 +2,7 @@
 import { listNodes } from '@corral/check/service';
 import type { CheckedService, Note, ServiceLayout } from '@corral/check/service';
 import { listDependencies } from '../../model/plan/compose-order.js';
+import { listServerNodes } from './compose-connections.js';
 import { confirmUnhealthy } from './compose-health.js';
 import type { ComposeOperator } from './compose-operator.js';
 import type { ComposeStates } from './compose-states.js';
@@ -29,6 +30,11 @@ export function toComposeService(
     listJobs: () => states.listJobs(),
     listLateJobs: () => states.lateJobs,
     listDataNodes: () => states.listDataNodes(),
+    listServerNodes: () =>
+      listServerNodes(
+        cluster,
+        listNodes(services).filter((node) => !states.isJob(node)),
+      ),
     endRound: () => operator.endRound(),
     skipRestartDelays: () => operator.skipRestartDelays(),
     async findUnhealthy(withinMs, signal, awaitsStart = true) {

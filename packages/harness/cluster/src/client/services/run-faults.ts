@@ -1,6 +1,6 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
-import { describeLastRound, readSchedule } from '@corral/check/check';
+import { describeLastRound, describeMissingEvidence, readSchedule } from '@corral/check/check';
 import type { Schedule } from '@corral/check/check';
 import { describeSlowness, prepareFaults, recoveryTimeoutMs } from '@corral/check/service';
 import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/service';
@@ -74,9 +74,10 @@ export async function runFaults(
   const { situations, damage, unexpectedExits, manualRecoveries, bypass } = run;
   const notCovered =
     bypass === undefined ? run.notCovered : [`the service itself (${bypass})`, ...run.notCovered];
+  const doubt = bypass ?? describeMissingEvidence(run.gaps.filter(({ kind }) => kind === 'missed'));
   const runError =
     run.runError ??
-    (bypass === undefined || run.hasAnomaly ? undefined : new ClusterError('E_FAILED', bypass));
+    (doubt === undefined || run.hasAnomaly ? undefined : new ClusterError('E_FAILED', doubt));
   const report = {
     seed,
     schedule: run.schedule,

@@ -52,22 +52,11 @@ export async function findLayout(
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.
     central: plan.compose === undefined ? listNames(otherNodes.filter(isCentral)) : [],
-    partitionLimit: explainPartitionLimit(plan, nodes),
+    ...(plan.compose !== undefined && { isCompose: true }),
+    partitionLimit: capabilitiesOf(plan).linkFaultsReachAllPrograms
+      ? undefined
+      : 'only container nodes can cut the connections of your programs',
   };
-}
-
-function explainPartitionLimit(
-  plan: HostCluster['plan'],
-  statuses: readonly NodeStatus[],
-): string | undefined {
-  if (!capabilitiesOf(plan).linkFaultsReachAllPrograms)
-    return 'only container nodes can cut the connections of your programs';
-  // A lone container could be cut only from Corral's etcd, which it does not use.
-  const jobs = listJobNodes(plan.nodes, statuses);
-  const containers = plan.nodes.filter(
-    ({ name, compose }) => compose !== undefined && !jobs.includes(name),
-  );
-  return containers.length === 1 ? 'the project has one container that keeps running' : undefined;
 }
 
 /** The selected units form one group. The other units that run on fixed nodes are only watched. */

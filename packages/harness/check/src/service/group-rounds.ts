@@ -1,4 +1,4 @@
-// Generates a service's faults from a seed. A run has time for only a few rounds, so every choice is
+// The situations and the random rounds of one group of replicas. A run has time for only a few rounds, so every choice is
 // drawn without replacement: no kind, size, shape or node repeats before the others have had their turn.
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -32,21 +32,23 @@ export type PrimaryKnowledge = 'known' | 'unknown' | 'none';
 
 const paceMs = 2_000;
 /** Services that elect their leader fail over within this range, so a fault may end just before or after that. */
-export const shortHoldRangeMs = [3_000, 10_000] as const;
-export const restRangeMs = [2_000, 4_000] as const;
-export const overlapRangeMs = [500, 2_500] as const;
+const shortHoldRangeMs = [3_000, 10_000] as const;
+const restRangeMs = [2_000, 4_000] as const;
+const overlapRangeMs = [500, 2_500] as const;
 
-/** Returns the situations that `kinds` can create. They come before the random rounds. */
+/**
+ * Returns the situations that `kinds` can create. A role may fall on any node, so `canLosePowerAlone` says whether each
+ * has a disk that it shares with no other.
+ */
 export function listSituations(
   layout: ServiceLayout,
   kinds: readonly ServiceFaultKind[],
   primary: PrimaryKnowledge,
+  canLosePowerAlone: boolean,
 ): readonly Round[] {
-  const { targets, diskTargets } = layout;
+  const { targets } = layout;
   const crashes = listCrashesOfAll(layout, kinds);
-  // A role may fall on any node, so a power loss needs a disk on each.
-  const nodeCrash =
-    kinds.includes('power-loss') && diskTargets.length === targets.length ? 'power-loss' : 'kill';
+  const nodeCrash = kinds.includes('power-loss') && canLosePowerAlone ? 'power-loss' : 'kill';
   const restarts =
     targets.length > 1 && kinds.includes(nodeCrash)
       ? [
@@ -55,11 +57,9 @@ export function listSituations(
         ]
       : [];
   const isolations = primary === 'none' ? [] : listIsolations(layout, kinds);
-  // Without a known primary, an isolation may hit a replica and take its full time, so the crash comes first.
-  return [
-    ...(primary === 'known' ? [...isolations, ...crashes] : [...crashes, ...isolations]),
-    ...restarts.map((round) => escapeRoles(round, layout)),
-  ];
+  const others = [...crashes, ...restarts.map((round) => escapeRoles(round, layout))];
+  // Without a known primary, an isolation may hit a replica and take its full time, so it comes last.
+  return primary === 'known' ? [...isolations, ...others] : [...others, ...isolations];
 }
 
 /**
@@ -101,16 +101,7 @@ export function* generateRounds(
   const { seed, kinds } = options;
   const prng = seededPrng(seed).fork('service faults');
   const createFault = createFaultSource(layout, options, prng);
-  const between = (range: readonly [number, number]): number => drawBetween(range, prng);
-  const toRound = (faults: readonly ScheduledFault[]): Round => ({
-    restMs: between(restRangeMs),
-    holdMs: between(shortHoldRangeMs),
-    faults: faults.map((fault, i) => ({
-      ...fault,
-      nodes: fault.nodes.toSorted(),
-      atMs: i === 0 ? 0 : between(overlapRangeMs),
-    })),
-  });
+  const toRound = (faults: readonly ScheduledFault[]): Round => toRandomRound(faults, prng);
   const drawOverlap = createDeck([true, false], prng);
   const createShortRound = (kind: ServiceFaultKind): Round => {
     const fault = createFault(kind);
@@ -127,14 +118,42 @@ export function* generateRounds(
   }
 }
 
+/** Draws the times of a round in which `faults` overlap. */
+export function toRandomRound(
+  faults: readonly ScheduledFault[],
+  prng: Prng,
+  holdRangeMs: readonly [number, number] = shortHoldRangeMs,
+): Round {
+  return {
+    restMs: drawBetween(restRangeMs, prng),
+    holdMs: drawBetween(holdRangeMs, prng),
+    faults: faults.map((fault, i) => ({
+      ...fault,
+      nodes: fault.nodes.toSorted(),
+      atMs: i === 0 ? 0 : drawBetween(overlapRangeMs, prng),
+    })),
+  };
+}
+
+/** Draws the parameters of a fault, such as the delay of `slow`. */
+export function createRandomFault(
+  kind: ServiceFaultKind,
+  place: Pick<ScheduledFault, 'nodes' | 'peers'>,
+  prng: Prng,
+): ScheduledFault {
+  const hasValues = kind !== 'kill-unit' && kind !== 'partition';
+  const values = hasValues ? getDescriptor(kind).chooseValues?.(prng.next()) : {};
+  return { kind, ...place, atMs: 0, ...values } as ScheduledFault;
+}
+
 /** Returns the sizes of a minority, of a majority and of all nodes. One of two nodes counts as a minority. */
-export function listGroupSizes(nodeCount: number): readonly [number, number, number] {
+function listGroupSizes(nodeCount: number): readonly [number, number, number] {
   return [Math.max(1, Math.ceil(nodeCount / 2) - 1), Math.floor(nodeCount / 2) + 1, nodeCount];
 }
 
 function createFaultSource(
   layout: ServiceLayout,
-  { corruptFiles: files }: GeneratorOptions,
+  { seed, corruptFiles: files }: GeneratorOptions,
   prng: Prng,
 ): (kind: ServiceFaultKind) => ScheduledFault {
   const sizes = listGroupSizes(layout.targets.length);
@@ -145,7 +164,8 @@ function createFaultSource(
   // If the nodes run different units, a minority of all nodes could be a majority of those that hold the data.
   const units = Object.entries(layout.nodesByUnit);
   const isUniform = new Set(units.map(([, hosts]) => hosts.join())).size === 1;
-  const corruptible = shuffle(layout.diskTargets, prng).slice(0, isUniform ? sizes[0] : 1);
+  const disks = shuffle(layout.diskTargets, seededPrng(seed).fork('minority'));
+  const corruptible = disks.slice(0, isUniform ? sizes[0] : 1);
   const drawUnit = createDeck(units, prng);
   const sharesNodes = layout.targets.some((node) => listUnitsOn(layout, node).length > 1);
   return (kind) => {
@@ -166,9 +186,8 @@ function createFaultSource(
       return { kind, nodes, unit, atMs: 0 };
     }
     if (kind !== 'partition') {
-      const values = kind === 'kill-unit' ? {} : getDescriptor(kind).chooseValues?.(prng.next());
       const nodes = order.slice(0, hitsNodes(kind) ? drawSize() : sizes[0]);
-      return { kind, nodes, atMs: 0, ...values } as ScheduledFault;
+      return createRandomFault(kind, { nodes }, prng);
     }
     return {
       ...createPartition(drawShape(), order, 1 + prng.below(order.length), layout),

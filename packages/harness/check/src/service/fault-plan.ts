@@ -1,0 +1,196 @@
+// Supplies the rounds of a check of the user's project: the planned rounds, random ones, and at last the changes of
+// addresses. It plans again before each round, because jobs complete and services write their first file late.
+import { systemClock } from '@corral/kit';
+import { nameRound } from '../engine/coverage.js';
+import type { RoundPlan, RoundSource } from '../engine/runner.js';
+import type { Round } from '../engine/schedule.js';
+import type { Gap } from '../report/facts.js';
+import { listPlanGaps } from './coverage.js';
+import { earlyStartName } from './early-start.js';
+import { listAvailableKinds } from './fault-kinds.js';
+import type { ServiceFaultKind } from './fault-kinds.js';
+import type { GeneratorOptions } from './group-rounds.js';
+import { generateCycles } from './mixed-rounds.js';
+import { listIpChanges, listPlannedRounds } from './planned-rounds.js';
+import type { ProjectFacts } from './project-facts.js';
+import { listTargetServices, withoutJobs } from './project.js';
+import type { ServiceLayout } from './project.js';
+import type { FaultableService } from './service-target.js';
+
+/** What a plan can find out about the running project. */
+export type ProjectObserver = Pick<ProjectFacts, 'primaries' | 'hasNoPrimary'> & {
+  readonly service: Pick<
+    FaultableService,
+    'listJobs' | 'listDataNodes' | 'listPowerSets' | 'listServerNodes'
+  >;
+  /** Whether all writes since `time` were acknowledged, although they may not have been processed yet. */
+  hasQueuedWrites(time: number): boolean;
+  /** Called before the first random round. */
+  onRandomRounds(): void;
+};
+
+export type PlanOptions = Omit<GeneratorOptions, 'primary'> & {
+  readonly forMs: number;
+  /** Runs every planned round in full, and one cycle of random rounds, even if that takes longer than `forMs`. */
+  readonly runsAllSituations?: boolean | undefined;
+  /** How long the service was left alone after its setup. That counts toward the rest before the first round. */
+  readonly idleMs?: number | undefined;
+  /** When the clients began to send the requests that precede the first fault. */
+  readonly servingSince: number;
+};
+
+/** The rest before a first round that is a situation. A service may accept writes before its nodes have all found each other. */
+const settleMs = 6_000;
+/** The number of average rounds by which a random round may delay the last ones. */
+const spareRounds = 2;
+
+export class FaultPlan implements RoundPlan<RoundSource> {
+  readonly first: RoundSource = [];
+  readonly later?: RoundSource;
+  readonly servingSince: number;
+  readonly #options: PlanOptions;
+  readonly #observer: ProjectObserver;
+  readonly #startedAt = systemClock.now();
+  /** The names of the planned rounds that have had their turn. */
+  readonly #done = new Set<string>();
+  #roundCount = 0;
+  #facts: ProjectFacts;
+
+  /** `options.kinds` are the requested kinds of faults, whether or not the layout allows them. */
+  constructor(layout: ServiceLayout, options: PlanOptions, observer: ProjectObserver) {
+    const { primaries, hasNoPrimary } = observer;
+    this.servingSince = options.servingSince;
+    this.#options = options;
+    this.#observer = observer;
+    this.#facts = {
+      layout,
+      kinds: listAvailableKinds(options.kinds, layout),
+      primaries,
+      hasNoPrimary,
+      dataNodes: layout.diskTargets,
+      powerSets: [],
+      serverNodes: [],
+      consumerNodes: [],
+    };
+    if (options.runsAllSituations === true) this.first = this.#generate();
+    else this.later = this.#generate();
+  }
+
+  get expected(): readonly string[] {
+    const rounds = [...listPlannedRounds(this.#facts), ...listIpChanges(this.#facts)];
+    return [...rounds.map(nameRound), ...this.#listRandomKinds()];
+  }
+
+  get gaps(): readonly Gap[] {
+    return listPlanGaps(this.#facts, this.#options.kinds);
+  }
+
+  async *#generate(): AsyncGenerator<Round> {
+    await Promise.all([this.#observeData(), this.#observeServers()]);
+    yield* this.#generatePlanned(listPlannedRounds);
+    this.#observer.onRandomRounds();
+    yield* this.#generateRandom();
+    // An application that resolves a name only once fails here for good, which would hide any later finding.
+    await this.#observeServers();
+    yield* this.#generatePlanned(listIpChanges);
+  }
+
+  async *#generatePlanned(list: (facts: ProjectFacts) => readonly Round[]): AsyncGenerator<Round> {
+    const findNext = () => list(this.#facts).find((round) => !this.#done.has(nameRound(round)));
+    for (;;) {
+      await this.#observeJobs();
+      // The search for data takes time, so it runs only where its result can still add or change a round.
+      if (findNext()?.faults.some(({ kind }) => kind === 'power-loss') !== false)
+        await this.#observeData();
+      const round = findNext();
+      if (round === undefined) return;
+      this.#done.add(nameRound(round));
+      const since = systemClock.now();
+      yield this.#count(round);
+      this.#observeConsumers(round, since);
+    }
+  }
+
+  /** Each pass of the loop yields a round or has found a new job, so it cannot spin. */
+  async *#generateRandom(): AsyncGenerator<Round> {
+    const restart = () => generateCycles(this.#facts, this.#options, this.#listRandomKinds());
+    let cycles = restart();
+    let rounds = [...cycles.next().value];
+    let isRequired = this.#options.runsAllSituations === true;
+    while (rounds.length > 0 && (isRequired || this.#hasTime())) {
+      if (await this.#observeJobs()) [cycles, rounds] = [restart(), []];
+      else {
+        yield* rounds.splice(0, 1).map((round) => this.#count(round));
+        isRequired &&= rounds.length > 0;
+      }
+      if (rounds.length === 0) rounds = [...cycles.next().value];
+    }
+  }
+
+  /** The clients have just run without faults, so only a situation needs a rest before the first round. */
+  #count(round: Round): Round {
+    const { idleMs = 0, forMs } = this.#options;
+    this.#roundCount += 1;
+    if (this.#roundCount > 1) return round;
+    const restMs = Math.min(settleMs - idleMs, Math.round(forMs / 10));
+    return { ...round, restMs: round.name === undefined ? 0 : restMs };
+  }
+
+  /** A time limit must leave room for the changes of addresses. */
+  #hasTime(): boolean {
+    const elapsedMs = systemClock.now() - this.#startedAt;
+    const lastRounds = this.later === undefined ? 0 : listIpChanges(this.#facts).length;
+    const roundMs = elapsedMs / Math.max(1, this.#roundCount);
+    const reserveMs = lastRounds === 0 ? 0 : (lastRounds + spareRounds) * roundMs;
+    return elapsedMs + reserveMs < this.#options.forMs;
+  }
+
+  /** Returns the kinds of faults that only a random round can inject. */
+  #listRandomKinds(): readonly ServiceFaultKind[] {
+    const faults = listPlannedRounds(this.#facts)
+      .filter(({ name }) => name !== earlyStartName)
+      .flatMap((round) => round.faults);
+    return this.#facts.kinds.filter(
+      (kind) => kind !== 'ip-change' && faults.every((fault) => fault.kind !== kind),
+    );
+  }
+
+  /** Returns whether another job has completed. */
+  async #observeJobs(): Promise<boolean> {
+    const jobs = (await this.#observer.service.listJobs?.()) ?? [];
+    if (!this.#facts.layout.services.some(({ nodes }) => nodes.some((node) => jobs.includes(node))))
+      return false;
+    const layout = withoutJobs(this.#facts.layout, jobs);
+    this.#update({ layout, kinds: listAvailableKinds(this.#options.kinds, layout) });
+    return true;
+  }
+
+  async #observeData(): Promise<void> {
+    const [dataNodes = this.#facts.dataNodes, powerSets = []] = await Promise.all([
+      this.#observer.service.listDataNodes?.(),
+      this.#observer.service.listPowerSets?.(),
+    ]);
+    this.#update({ dataNodes, powerSets });
+  }
+
+  async #observeServers(): Promise<void> {
+    if (!this.#facts.kinds.includes('ip-change')) return;
+    const nodes = (await this.#observer.service.listServerNodes?.()) ?? [];
+    this.#update({ serverNodes: [...this.#facts.serverNodes, ...nodes] });
+  }
+
+  /** A whole service without which writes are still acknowledged, but not processed, consumes a queue. */
+  #observeConsumers({ name, faults: [fault] }: Round, since: number): void {
+    if (name !== undefined || fault?.kind !== 'pause' || fault.unit !== undefined) return;
+    const { layout, consumerNodes } = this.#facts;
+    const paused = listTargetServices(layout).flatMap(({ nodes }) =>
+      nodes.every((node) => fault.nodes.includes(node)) ? nodes : [],
+    );
+    if (this.#observer.hasQueuedWrites(since))
+      this.#update({ consumerNodes: [...consumerNodes, ...paused] });
+  }
+
+  #update(facts: Partial<ProjectFacts>): void {
+    this.#facts = { ...this.#facts, ...facts };
+  }
+}
