@@ -3,6 +3,7 @@ export { listUnitsOn, needsDisk } from '../engine/layout.js';
 export { eventually, unlessAborted } from '../engine/waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
+export { bypassSubject } from '../service/bypass-detector.js';
 export { startClientTrial } from '../service/client-trial.js';
 export type { ClientCommand } from '../service/client-process.js';
 export { serviceWorkloadNames } from '../service/client-workload.js';

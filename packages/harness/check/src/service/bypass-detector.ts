@@ -5,7 +5,13 @@ import type { FaultInjector } from '../engine/target.js';
 import { isProgress, listEndedSince, listSentSince, nameRequests } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 import type { FaultRecord } from '../faults.js';
+import { toLimit } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
 import { listStoppedNodes } from './stopped-nodes.js';
+
+export const bypassSubject = 'the service itself';
+const remedy =
+  'connect to the "addresses" in each request, and report "ok" only after the service has responded; a temporary cluster has fixed ports only with --keep-ports';
 
 export class BypassDetector implements FaultInjector {
   readonly #injector: FaultInjector;
@@ -30,21 +36,26 @@ export class BypassDetector implements FaultInjector {
     this.#nodes = this.#nodes.filter((node) => !nodes.includes(node));
   }
 
-  /** Whether a request was in flight while all nodes were down. Otherwise, a bypass could not have shown. */
-  get hasSeenOutage(): boolean {
-    return this.#outages.some(({ from, to }) =>
+  /** Returns the writes that bypassed the service. With `expectsOutage`, it is also a gap if none could have shown. */
+  listGaps(expectsOutage: boolean): readonly Gap[] {
+    if (this.#bypassingWrites > 0) {
+      const noun = nameRequests(this.#clients);
+      const reason =
+        `${pluralize(this.#bypassingWrites, `${noun} was`, `${noun}s were`)} sent and acknowledged while every node with one of ` +
+        `your units (${this.#nodes.join(' ')}) was down, so the client reaches something else, or buffers its writes`;
+      return [{ kind: 'unproven', subject: bypassSubject, reason, remedy }];
+    }
+    const hasSeenOutage = this.#outages.some(({ from, to }) =>
       listEndedSince(this.#clients, from).some(({ invokedAt }) => invokedAt < to),
     );
-  }
-
-  /** Describes the writes that bypassed the service, if there were any. */
-  get finding(): string | undefined {
-    if (this.#bypassingWrites === 0) return undefined;
-    const noun = nameRequests(this.#clients);
-    return (
-      `${pluralize(this.#bypassingWrites, `${noun} was`, `${noun}s were`)} sent and acknowledged while every node with one of ` +
-      `your units (${this.#nodes.join(' ')}) was down, so the client reaches something else, or buffers its writes`
-    );
+    return hasSeenOutage || !expectsOutage
+      ? []
+      : [
+          toLimit(
+            'a client that bypasses the service',
+            'no request met an outage of all nodes with your units',
+          ),
+        ];
   }
 
   async inject(

@@ -18,11 +18,7 @@ export type ProjectSummary = {
   readonly table: readonly FaultRow[];
   /** The services that have completed during the run. */
   readonly jobs: readonly Service[];
-  /** The nodes of the jobs that completed after the first fault, which may therefore have ended them. */
-  readonly lateJobs: readonly string[];
   readonly untouched: readonly Service[];
-  /** What points to the service that has broken. Empty unless the run has failed. */
-  readonly clues: readonly string[];
   /** The writes per second to which the clients slowed down, if they had to. */
   readonly reducedRate: number | undefined;
   /** Set if the probes depend on no service but those that they are sent to. */
@@ -59,7 +55,7 @@ export class ProjectRun implements AsyncDisposable {
 
   /** `endReason` says why a generated schedule had no more rounds. */
   async summarize(run: RoundsRun, endReason = 'not in the schedule'): Promise<ProjectSummary> {
-    const { injected, periods, hasAnomaly, runError } = run;
+    const { injected, hasAnomaly, runError } = run;
     const { clients, exits } = this.#target;
     const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
     const layout = withoutJobs(this.#target.layout, jobNodes);
@@ -80,11 +76,6 @@ export class ProjectRun implements AsyncDisposable {
     return {
       table: [
         ...rows,
-        ...(rows.length > 0 && failure === undefined ? layout.services : [])
-          .filter(({ sharesVolume }) => sharesVolume)
-          .map(({ name }) =>
-            toUntestedRow(name, 'power-loss', 'it does not reach a shared volume'),
-          ),
         ...(failure === undefined && rows.length > 0 ? untouched : []).map((service) =>
           toUntestedRow(service.name, 'any', explainUntouched(service)),
         ),
@@ -92,12 +83,7 @@ export class ProjectRun implements AsyncDisposable {
       jobs: this.#target.layout.services.filter(({ nodes }) =>
         nodes.every((node) => jobNodes.includes(node)),
       ),
-      lateJobs: this.#service.listLateJobs?.() ?? [],
       untouched,
-      clues:
-        hasAnomaly || runError?.code === 'E_TIMEOUT'
-          ? ((await this.#service.findClues?.(periods.at(-1)?.from ?? 0).catch(() => [])) ?? [])
-          : [],
       reducedRate: throttled?.[probe].pace?.rate,
     };
   }

@@ -24,7 +24,7 @@ import { ServiceTarget } from './service-target.js';
 import type { FaultableService, TargetOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
 import { listTrafficGaps } from './traffic-gaps.js';
-import type { Gap } from '../report/facts.js';
+import type { Gap, Note } from '../report/facts.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -55,15 +55,8 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
-  Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes' | 'lateWriteMs'> &
-  Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
-    /** Describes the writes that were acknowledged while all of the user's nodes were down. */
-    readonly bypass: string | undefined;
-    readonly trafficGaps: readonly Gap[];
-    /** The services that got no fault. */
-    readonly untouchedServices: readonly string[];
-    /** The services whose shared volumes no power loss reaches. */
-    readonly sharingServices: readonly string[];
+  Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes' | 'lateWriteMs'> & {
+    readonly notes: readonly Note[];
     readonly project: ProjectSummary;
   };
 
@@ -105,7 +98,8 @@ export function prepareFaults(
     const baselineError = needsBaseline
       ? await target.measureBaseline().then(() => undefined, asClusterError)
       : undefined;
-    options.onReady?.(target.usesNodes ? writers : undefined, primaries);
+    if (baselineError === undefined)
+      options.onReady?.(target.usesNodes ? writers : undefined, primaries);
     await using project = new ProjectRun(service, target, { writers, primaries });
     const planRounds = (): RoundPlan<RoundSource> => {
       if (target.isAnomalous || baselineError) return { first: [] };
@@ -122,45 +116,60 @@ export function prepareFaults(
     if (runError === undefined && !target.isAnomalous)
       runError = await target.confirmRecovery().then(() => undefined, asClusterError);
     const hasAnomaly = target.isAnomalous;
-    const endReason = runError === undefined && !hasAnomaly ? tooShortReason : endedEarlyReason;
-    const { finding: bypass, hasSeenOutage } = target.bypassDetector;
-    const notCovered = [...describeGaps(target.gaps)];
-    if (isGenerated && !hasSeenOutage && endReason === tooShortReason)
-      notCovered.push(
-        'a client that bypasses the service (no request met an outage of all nodes with your units)',
-      );
-    const trafficGaps = listTrafficGaps(target.clients, run.injected);
-    for (const { subject, reason } of trafficGaps) notCovered.push(`${subject} (${reason})`);
+    const hasFailed = runError !== undefined || hasAnomaly;
     await target.updateExits();
     const ending = { ...run, hasAnomaly, runError };
+    const endReason = hasFailed ? endedEarlyReason : tooShortReason;
     const summary = await project.summarize(ending, schedule === undefined ? endReason : undefined);
-    const { jobs } = summary;
     const omitted = (service.userUnits ?? []).filter(
-      (unit) => !(unit in layout.nodesByUnit) && !jobs.some((job) => job.unit === unit),
+      (unit) => !(unit in layout.nodesByUnit) && !summary.jobs.some((job) => job.unit === unit),
     );
+    const gaps = [
+      ...omitted.map((subject): Gap => ({
+        kind: 'left-out',
+        subject,
+        reason: 'not among the checked units',
+      })),
+      ...run.gaps,
+      ...target.gaps,
+      ...target.bypassDetector.listGaps(isGenerated && !hasFailed),
+      // A failure cuts the traffic short, so advice on the traffic would mislead.
+      ...(hasFailed ? [] : listTrafficGaps(target.clients, run.injected)),
+    ];
+    const { isRecovered, isAnomalyNew, usesNodes, lateWriteMs } = target;
     return {
       ...ending,
-      unexpectedExits: target.exits.describe(run.periods),
-      manualRecoveries: target.manualRecoveries.map(
-        ({ at, after }) => `${describeTime(at, run.periods)} (${after})`,
-      ),
-      bypass,
-      trafficGaps,
-      isRecovered: target.isRecovered,
-      isAnomalyNew: target.isAnomalyNew,
-      usesNodes: target.usesNodes,
-      lateWriteMs: target.lateWriteMs,
+      gaps,
+      notCovered: describeGaps(gaps),
+      notes: await listNotes(service, target, ending, summary),
       project: summary,
-      sharingServices: layout.services.flatMap(({ name, sharesVolume }) =>
-        sharesVolume === true ? name : [],
-      ),
-      untouchedServices: summary.untouched.map(({ name }) => name),
-      notCovered: [
-        ...(omitted.length === 0 ? [] : [`${omitted.join(' and ')} (not among the checked units)`]),
-        ...run.notCovered,
-        ...notCovered,
-        ...target.exits.notCovered,
-      ],
+      isRecovered,
+      isAnomalyNew,
+      usesNodes,
+      lateWriteMs,
     };
   };
+}
+
+async function listNotes(
+  service: FaultableService,
+  { exits, manualRecoveries }: ServiceTarget,
+  { periods, faults, hasAnomaly, runError }: RoundsRun,
+  { untouched }: ProjectSummary,
+): Promise<readonly Note[]> {
+  const hasFinding = hasAnomaly || runError?.code === 'E_TIMEOUT';
+  const clues = hasFinding
+    ? await service.findClues?.(periods.at(-1)?.from ?? 0).catch(() => [])
+    : [];
+  const names = Object.keys(faults).length === 0 ? [] : untouched.map(({ name }) => name);
+  return [
+    ...exits.describe(periods).map((text): Note => ({ kind: 'unexpected-exit', text })),
+    ...manualRecoveries.map(({ at, after }): Note => ({
+      kind: 'manual-recovery',
+      text: `${describeTime(at, periods)} (${after})`,
+    })),
+    ...(clues ?? []).map((text): Note => ({ kind: 'clue', text })),
+    ...(service.listNotes?.() ?? []),
+    ...(names.length === 0 ? [] : [{ kind: 'untouched', names } as const]),
+  ];
 }

@@ -62,11 +62,8 @@ type CheckContext = ServiceCheckOptions & {
 export type ServiceRun = FaultRun &
   Evaluation &
   AnomalyDetails & {
-    /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
-    readonly silentNodes: readonly string[];
     readonly tookMs: number;
     readonly clientCrashes: number;
-    readonly warnings?: readonly string[] | undefined;
   };
 
 /**
@@ -100,7 +97,7 @@ export async function runServiceCheck(
   });
   const watchRecovery = (): Disposable => monitor.watchRecovery();
   const context = { ...options, service, source, withinMs, signal, watchRecovery };
-  let startedAt = 0;
+  let startedAt = systemClock.now();
   // A shorter wait would run the recovery command for a service that is only slow.
   const recoveryMs = (recover === undefined ? shortRecoveryMs : undefined) ?? withinMs;
   const runFaults = prepareFaults(service, {
@@ -128,15 +125,17 @@ export async function runServiceCheck(
   const tookMs = systemClock.now() - startedAt;
   const run = await finishRun(faultRun, workload, layout, context);
   // A client that talks to a gateway has no nodes whose copies it could read.
-  const gaps = started.gaps.filter(({ subject }) => faultRun.usesNodes || subject !== copiesGap);
+  const gaps = [...run.gaps, ...started.gaps].filter(
+    ({ subject }) => run.usesNodes || subject !== copiesGap,
+  );
   return {
     ...run,
     ...explainAnomaly(run, withinMs),
     project: isProbed ? markIndependentServices(run.project, layout) : run.project,
-    notCovered: [...faultRun.notCovered, ...describeGaps(gaps)],
+    gaps,
+    notCovered: describeGaps(gaps),
     tookMs,
     clientCrashes: source.crashes?.count ?? 0,
-    warnings: service.listWarnings?.(),
   };
 }
 
@@ -181,7 +180,7 @@ async function finishRun(
   workload: ServiceWorkload,
   layout: ServiceLayout,
   context: CheckContext,
-): Promise<FaultRun & Evaluation & Pick<ServiceRun, 'silentNodes'>> {
+): Promise<FaultRun & Evaluation> {
   const { service, source, withinMs, signal } = context;
   const { isProbed = false } = layout;
   const hasFaults = Object.keys(faultRun.faults).length > 0;
@@ -190,7 +189,7 @@ async function finishRun(
   // one.
   const readStep = faultRun.runError || isProbed ? undefined : startStep('final read', context);
   readStep?.update('waiting for the client to read all data');
-  const manualRecoveries = [...faultRun.manualRecoveries];
+  const notes = [...faultRun.notes];
   const read = async (): Promise<History> => {
     // Writes that wait in a queue for a service that may be down are not lost, so a read could only mislead.
     if (faultRun.runError === undefined || faultRun.lateWriteMs === undefined)
@@ -203,7 +202,7 @@ async function finishRun(
     // After a failed recovery, the command has already run in vain.
     recover: faultRun.runError ? undefined : context.recover,
     hasFaults,
-    onCommand: () => manualRecoveries.push('for the final read'),
+    onCommand: () => notes.push({ kind: 'manual-recovery', text: 'for the final read' }),
   }).then((history) => findUnreadableCopies(history, hasFaults), asClusterError);
   const violation = [source.broken?.reason as unknown, faultRun.runError, readError].find(
     (error) => error instanceof ContractError,
@@ -234,7 +233,8 @@ async function finishRun(
   const silentNodes = hasSilence
     ? listSilentNodes(history, layout.clientNodes, faultRun.healedAt)
     : [];
-  return { ...faultRun, ...evaluation, manualRecoveries, silentNodes, runError };
+  if (silentNodes.length > 0) notes.push({ kind: 'silent', names: silentNodes });
+  return { ...faultRun, ...evaluation, notes, runError };
 }
 
 function describeBaseline(

@@ -1,6 +1,6 @@
 // Collects the facts for the report of a check of an application.
 import { reportRounds } from '../engine/reported-rounds.js';
-import type { Gap, Note, RunFacts } from '../report/facts.js';
+import type { RunFacts } from '../report/facts.js';
 import { blameNewAddress } from './new-address.js';
 import type { ComposeContainers } from './new-address.js';
 import type { ServiceRun } from './service-check.js';
@@ -37,11 +37,11 @@ export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFact
   return {
     ...facts,
     target: setup.target,
-    gaps: [...facts.gaps, ...listGaps(run)],
+    gaps: [...facts.gaps, ...run.gaps],
     notes: [
       ...facts.notes,
       ...flags.flatMap((kind) => (kind ? { kind } : [])),
-      ...listNotes(run),
+      ...run.notes,
       ...(hasStoppedWorking ? blameNewAddress(run.injected, setup.containers) : []),
     ],
     table: project.table,
@@ -56,43 +56,4 @@ export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFact
       ...(clientCrashes > 0 && { clientCrashes }),
     },
   };
-}
-
-const bypassRemedy =
-  'connect to the "addresses" in each request, and report "ok" only after the service has responded; a temporary cluster has fixed ports only with --keep-ports';
-
-function listGaps(run: ServiceRun): readonly Gap[] {
-  const { bypass, trafficGaps, anomalies, runError, notCovered } = run;
-  return [
-    ...(bypass === undefined
-      ? []
-      : [
-          {
-            kind: 'unproven',
-            subject: 'the service itself',
-            reason: bypass,
-            remedy: bypassRemedy,
-          } as const,
-        ]),
-    // A failure cuts the traffic short, so advice on the traffic would mislead.
-    ...(anomalies.length === 0 && runError === undefined ? trafficGaps : []),
-    ...run.gaps.filter(({ kind }) => kind === 'missed'),
-    ...notCovered.map((subject) => ({ kind: 'limit', subject, reason: '' }) as const),
-  ];
-}
-
-function listNotes(run: ServiceRun): readonly Note[] {
-  const { project, warnings = [] } = run;
-  const named = [
-    { kind: 'completed', names: project.lateJobs },
-    { kind: 'untouched', names: Object.keys(run.faults).length === 0 ? [] : run.untouchedServices },
-    { kind: 'silent', names: run.silentNodes },
-  ] as const;
-  return [
-    ...run.unexpectedExits.map((text) => ({ kind: 'unexpected-exit', text }) as const),
-    ...run.manualRecoveries.map((text) => ({ kind: 'manual-recovery', text }) as const),
-    ...project.clues.map((text) => ({ kind: 'clue', text }) as const),
-    ...warnings.map((text) => ({ kind: 'warning', text }) as const),
-    ...named.filter(({ names }) => names.length > 0),
-  ];
 }

@@ -6,7 +6,7 @@ import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { RecoveryError } from '../report/facts.js';
+import { RecoveryError, toLimit } from '../report/facts.js';
 import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
@@ -38,8 +38,6 @@ export interface FaultableService extends FaultInjector, ExitSource, RecoveryHos
   listPowerSets?(): Promise<readonly (readonly string[])[]>;
   /** Returns the nodes to which another container is connected, or has been in the last minute. */
   listServerNodes?(): Promise<readonly string[]>;
-  /** Returns the nodes of the jobs that have completed after the first fault. */
-  listLateJobs?(): readonly string[];
   /** Called when the service has recovered from a round. */
   endRound?(): void;
   /** Returns what points to the service that has broken since `since`. */
@@ -171,12 +169,8 @@ export class ServiceTarget implements Target {
 
   /** What the clients could not show. */
   get gaps(): readonly Gap[] {
-    const limits = [...this.#limits].map(([subject, reason]): Gap => ({
-      kind: 'limit',
-      subject,
-      reason,
-    }));
-    return [...limits, ...this.#baseline.gaps];
+    const limits = [...this.#limits].map(([subject, reason]) => toLimit(subject, reason));
+    return [...limits, ...this.#baseline.gaps, ...this.exits.gaps];
   }
 
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */

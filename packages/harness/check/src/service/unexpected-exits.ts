@@ -1,6 +1,8 @@
 // Collects the exits of the service's units that no fault caused, and describes them for the report.
 import { errorMessage } from '@corral/kit';
 import type { Period } from '../engine/runner.js';
+import { toLimit } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
 
 export type UnitExit = {
   readonly unit: string;
@@ -28,8 +30,10 @@ export class UnexpectedExits {
     this.#source = source;
   }
 
-  get notCovered(): readonly string[] {
-    return [...this.#errors].map(([node, error]) => `exits of the service on ${node} (${error})`);
+  get gaps(): readonly Gap[] {
+    return [...this.#errors].map(([node, error]) =>
+      toLimit(`exits of the service on ${node}`, error),
+    );
   }
 
   /** The exits that have been read so far, oldest first. */

@@ -17,8 +17,6 @@ export interface CheckedService extends FaultableService {
   readonly nodeAddresses: Readonly<Record<string, string>>;
   /** Describes the units that have failed or are being restarted, if one of the service's is among them. */
   findUnitFailure(): Promise<UnitFailure | undefined>;
-  /** Lists how the cluster differs from what the user described, which a report has to repeat. */
-  listWarnings?(): readonly string[];
   /** Returns the cluster's events so far. */
   readonly listMarks?: () => readonly TimelineEvent[];
   /** Writes all cached data to the disks of the service's nodes. */

@@ -43,7 +43,7 @@ it('counts a write once while different faults keep all nodes down', async () =>
     await inject({ kind: 'kill', node: 'w2' }),
   );
 
-  expect(detector.finding).toMatch(
+  expect(detector.listGaps(false)[0]?.reason).toMatch(
     /^1 write was sent and acknowledged while .* \(w1 w2\) was down/,
   );
 });
@@ -61,7 +61,7 @@ it.for<[string, Partial<Operation>, Fault, number?]>([
 
   await healLater(await inject(fault, forMs));
 
-  expect(detector.finding).toBeUndefined();
+  expect(detector.listGaps(false)).toEqual([]);
 });
 
 it('does not rely on the kill of a node that an earlier healing is still starting', async () => {
@@ -70,7 +70,7 @@ it('does not rely on the kill of a node that an earlier healing is still startin
 
   await healLater(await inject(killAll));
 
-  expect(detector.finding).toBeUndefined();
+  expect(detector.listGaps(false)).toEqual([]);
 });
 
 it('gets an outage from a generated schedule, even if a node has no disk', () => {

@@ -9,13 +9,14 @@ import { ClientPool } from '../../src/service/client-pool.js';
 import type { ClientCommand } from '../../src/service/client-process.js';
 import { startClientTrial } from '../../src/service/client-trial.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
-import type { ServiceCheckOptions, ServiceRun } from '../../src/service/service-check.js';
+import type { ServiceCheckOptions } from '../../src/service/service-check.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import { callService } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { createFakeService, toRound } from '../support/fake-service.js';
+import { withSortedNotes } from '../support/run-notes.js';
 
 /** `cases` are branches of a `case` on "OP:NODE:PHASE". The phase becomes "healed" when the fault is over. */
 function createClient(cases: string): ClientCommand {
@@ -43,7 +44,7 @@ function check(
   client: ClientCommand,
   options: Partial<ServiceCheckOptions> = {},
   unitFailure?: ClusterError,
-): Promise<ServiceRun> {
+) {
   const service = {
     ...createFakeService({
       heal: () => writeFile(join(client.cwd, 'healed'), ''),
@@ -77,7 +78,7 @@ function check(
     rate: 200,
     schedule,
     ...options,
-  });
+  }).then(withSortedNotes);
 }
 
 it('passes a correct service, and says that the copies were not read', async () => {

@@ -127,14 +127,14 @@ describe('a check with probes', { timeout: 60_000 }, () => {
       result: { verdict: 'passed', acknowledged: 0 },
       project: { isProbeShallow: false },
     });
-    expect(run.project?.table.slice(0, 2)).toMatchObject([
+    expect(run.project.table.slice(0, 2)).toMatchObject([
       { service: 'db', failedRequests: 'all', note: '' },
       { service: 'cache', failedRequests: 'none', note: 'the probe does not depend on it' },
     ]);
   });
 
   it('says so if the probes depend on no other service', async () => {
-    expect((await check(() => 200)).project?.isProbeShallow).toBe(true);
+    expect((await check(() => 200)).project.isProbeShallow).toBe(true);
   });
 
   it('fails if one probe on one replica never succeeds again', async () => {

@@ -16,6 +16,7 @@ import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
+import { withSortedNotes } from '../support/run-notes.js';
 import { SimulatedShop, shopServices } from '../support/simulated-shop.js';
 import type { ShopOptions } from '../support/simulated-shop.js';
 
@@ -46,8 +47,8 @@ async function check(
     }),
   );
   const findRow = (service: string, fault: string) =>
-    run.project?.table.find((row) => row.service === service && row.fault === fault);
-  return { ...run, shop, steps, findRow };
+    run.project.table.find((row) => row.service === service && row.fault === fault);
+  return { ...withSortedNotes(run), shop, steps, findRow };
 }
 
 describe('a correct application', () => {
@@ -57,10 +58,10 @@ describe('a correct application', () => {
     expect(run).toMatchObject({
       anomalies: [],
       runError: undefined,
-      bypass: undefined,
+      unproven: [],
       untouchedServices: [],
     });
-    const rows = run.project?.table.map(({ service, fault }) => `${service} ${fault}`) ?? [];
+    const rows = run.project.table.map(({ service, fault }) => `${service} ${fault}`) ?? [];
     expect(rows.slice(0, 20)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
@@ -134,7 +135,7 @@ describe('a correct application', () => {
   it('gets the full rate if it sustains that', async () => {
     const run = await check({}, { rate: 200, ...replay(toRound('pause worker')) });
 
-    expect(run.project?.reducedRate).toBeUndefined();
+    expect(run.project.reducedRate).toBeUndefined();
     expect(run.shop.backlogMax).toBeGreaterThan(900);
   });
 
@@ -250,7 +251,7 @@ describe('a bug', () => {
       expect(findSuspectedRounds(run)).toEqual([]);
       expect(run.stalledWrites !== undefined).toBe(bug === 'worker-never-reconnects');
       expect(run.shortRecoveryMs).toBe(anomaly === 'lost' ? 15_000 : undefined);
-      expect(run.project?.table.at(-1)?.note).toMatch(/^FAIL/);
+      expect(run.project.table.at(-1)?.note).toMatch(/^FAIL/);
     },
   );
 
@@ -261,7 +262,7 @@ describe('a bug', () => {
     );
 
     expect(run.result.lost).toHaveLength(1);
-    expect(run.project?.clues).toEqual(['a clue']);
+    expect(run.clues).toEqual(['a clue']);
   });
 
   it.for([
@@ -403,7 +404,7 @@ it.for([
 
   expect(run.runError?.message).toEqual(message);
   expect(run.unexpectedExits[0]).toContain('worker.service exited');
-  expect(run.project?.table[0]?.note).toContain('worker exited');
+  expect(run.project.table[0]?.note).toContain('worker exited');
 });
 
 it('tells the cluster about each recovery, so that it repairs nothing afterward', async () => {
@@ -415,7 +416,7 @@ it('tells the cluster about each recovery, so that it repairs nothing afterward'
 });
 
 it('has no table without faults', async () => {
-  expect((await check({}, { faults: [], forMs: 2_000 })).project?.table).toEqual([]);
+  expect((await check({}, { faults: [], forMs: 2_000 })).project.table).toEqual([]);
 });
 
 it('does not blame a recovery if reads start to fail before the first fault', async () => {

@@ -2,12 +2,13 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { prepareFaults } from '../../src/service/run-faults.js';
-import type { FaultRun, FaultRunOptions, PreparedOptions } from '../../src/service/run-faults.js';
+import type { FaultRunOptions, PreparedOptions } from '../../src/service/run-faults.js';
 import type { FaultableService } from '../../src/service/service-target.js';
 import { probe } from '../../src/workload/service-workload.js';
 import { Workload } from '../../src/workload/workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { createBusyClient, createFakeService, layout, toRound } from '../support/fake-service.js';
+import { withSortedNotes } from '../support/run-notes.js';
 
 const schedule = {
   version: 1,
@@ -19,11 +20,11 @@ function run(
   service: FaultableService,
   options: Partial<PreparedOptions> = { schedule },
   progress = () => systemClock.sleep(500),
-): Promise<FaultRun> {
+) {
   return installFakeClock().settle(
     prepareFaults(service, { seed: 1, forMs: 1, ...options })([
       { ...createBusyClient(), progress, [probe]: { timeoutMs: 1_000 } },
-    ]),
+    ]).then(withSortedNotes),
   );
 }
 

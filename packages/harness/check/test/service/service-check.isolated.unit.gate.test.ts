@@ -13,6 +13,7 @@ import { RegisterWorkload } from '../../src/workload/register-workload.js';
 import type { RegisterWorkloadOptions } from '../../src/workload/service-options.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
+import { withSortedNotes } from '../support/run-notes.js';
 import { SimulatedService } from '../support/simulated-service.js';
 import type { SimulationOptions } from '../support/simulated-service.js';
 
@@ -57,7 +58,7 @@ async function check(
       ...options,
     }),
   );
-  return { ...run, service, texts, outcomes };
+  return { ...withSortedNotes(run), service, texts, outcomes };
 }
 
 describe('a correct service', () => {
@@ -78,8 +79,7 @@ describe('a correct service', () => {
       result: { verdict: 'passed' },
       runError: undefined,
       tookTurns: false,
-      bypass: undefined,
-      trafficGaps: [],
+      unproven: [],
     });
     expect(run.situations.toSorted()).toEqual(situations);
     expect(run.injected.findIndex(({ name }) => name === undefined)).toBeGreaterThanOrEqual(
@@ -116,12 +116,12 @@ it('does not blame the service if the client can only read an empty set', async 
 });
 
 it('notices a client whose writes succeed while all nodes are down', async () => {
-  const { bypass } = await check({
+  const { unproven } = await check({
     features: [],
     intercept: (op) => (op === 'add' ? { type: 'ok' } : undefined),
   });
 
-  expect(bypass).toContain('while every node with one of your units (w1 w2 w3) was down');
+  expect(unproven.join()).toContain('while every node with one of your units (w1 w2 w3) was down');
 });
 
 describe('readiness', () => {

@@ -28,7 +28,6 @@ export function toComposeService(
     ...service,
     layout: { ...service.layout, services },
     listJobs: () => states.listJobs(),
-    listLateJobs: () => states.lateJobs,
     listDataNodes: () => states.listDataNodes(),
     listServerNodes: () =>
       listServerNodes(
@@ -52,7 +51,6 @@ export function toComposeService(
         ...((await service.findClues?.(since)) ?? []),
       ];
     },
-    listWarnings,
     listNotes: () => [
       ...toNote('operator-start', [...operator.startedNodes]),
       ...toNote('completed', states.lateJobs),

@@ -2,8 +2,13 @@
 import { randomInt } from 'node:crypto';
 import { describeLastRound, describeMissingEvidence, readSchedule } from '@corral/check/check';
 import type { Schedule } from '@corral/check/check';
-import { describeSlowness, prepareFaults, recoveryTimeoutMs } from '@corral/check/service';
-import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/service';
+import {
+  bypassSubject,
+  describeSlowness,
+  prepareFaults,
+  recoveryTimeoutMs,
+} from '@corral/check/service';
+import type { FaultReport, FaultRunOptions, Note, RunningWorkload } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -71,28 +76,36 @@ export async function runFaults(
   const { count, withinMs } = unsyncedWrites;
   await Promise.allSettled(runningWorkloads.map((load) => load.progress(count, withinMs, signal)));
   const run = await runRounds(runningWorkloads);
-  const { situations, damage, unexpectedExits, manualRecoveries, bypass } = run;
-  const notCovered =
-    bypass === undefined ? run.notCovered : [`the service itself (${bypass})`, ...run.notCovered];
-  const doubt = bypass ?? describeMissingEvidence(run.gaps.filter(({ kind }) => kind === 'missed'));
+  const { situations, damage } = run;
+  const listNotes = (kind: Note['kind']): readonly string[] =>
+    run.notes.flatMap((note) => (note.kind === kind && 'text' in note ? note.text : []));
+  // The caller checks the history, and so decides whether it has enough requests.
+  const missingEvidence = describeMissingEvidence(
+    run.gaps.filter(({ kind, subject }) => kind === 'missed' || subject === bypassSubject),
+  );
   const runError =
     run.runError ??
-    (doubt === undefined || run.hasAnomaly ? undefined : new ClusterError('E_FAILED', doubt));
+    (missingEvidence === undefined || run.hasAnomaly
+      ? undefined
+      : new ClusterError('E_FAILED', missingEvidence));
   const report = {
     seed,
     schedule: run.schedule,
     situations,
-    notCovered: [...notCovered, ...(service.listWarnings?.() ?? [])],
+    notCovered: [...run.notCovered, ...listNotes('warning')],
     damage,
-    unexpectedExits,
-    manualRecoveries,
+    unexpectedExits: listNotes('unexpected-exit'),
+    manualRecoveries: listNotes('manual-recovery'),
     ...(run.hasAnomaly && { failedRound: describeLastRound(run) }),
   };
   if (runError === undefined) return report;
   const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
     cause: runError,
-    remedies: runError.code === 'E_TIMEOUT' ? listRecoveryRemedies(command !== undefined) : [],
+    remedies:
+      runError.code === 'E_TIMEOUT'
+        ? listRecoveryRemedies(command !== undefined)
+        : runError.remedies,
     details: { ...runError.details, ...report },
   });
 }
