@@ -11,7 +11,7 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
 
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
-const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
+const recoveryErrorJson = '"findings":[{"kind":"not-recovered","text":"waited for health"}]';
 /** A low request rate reduces the load on the members, and is still enough for a verdict. */
 const check = (...args: readonly string[]): Promise<RunResult> =>
   corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
@@ -116,6 +116,7 @@ describe('`corral check` without an existing cluster', () => {
     expect(readdirSync(join(home, 'corral-check-5')).sort()).toEqual([
       'events.ndjson',
       'history.ndjson',
+      'logs',
       'repro.sh',
       'schedule.json',
       'timeline.html',
@@ -231,7 +232,9 @@ describe('`corral check` without an existing cluster', () => {
 
   it('fails if the cluster did not recover, even with a linearizable history', async () => {
     const file = join(home, 'corral-check-5/history.ndjson');
-    const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, recoveryErrorJson);
+    const text = readFileSync(file, 'utf8')
+      .replace(/"equalAfterMs":\d+,/, '')
+      .replace('"findings":[]', recoveryErrorJson);
     writeFileSync(file, text);
     const { code, stdout } = await corral('check', 'report', 'corral-check-5', '--verbose');
 
@@ -267,7 +270,7 @@ describe('`corral check` on an existing cluster', () => {
 
     expect(code, stdout).toBe(9);
     expect(stdout).toMatch(
-      new RegExp(`^FAIL {2}${deletedKey}: .*\\n acknowledged writes lost +1 of`),
+      new RegExp(`^FAIL {2}${deletedKey}: .*\\n also found +an acknowledged write was lost`),
     );
     expect(report.code).toBe(9);
     expect(report.stdout).toMatch(/\n linearizable +no\n/);
@@ -298,7 +301,7 @@ describe('`corral check` on an existing cluster', () => {
     expect(readFileSync(join(home, 'crash/timeline.html'), 'utf8')).toContain('etcd on n1 crashed');
     expect(later.code, later.stdout + later.stderr).toBe(0);
     expect(later.stdout).toMatch(
-      /\n not covered +workers \(there are none\), all faults \(the cluster cannot lose a member\).*loss of quorum/,
+      /\n not covered +workers \(there are none\); all faults \(the cluster cannot lose a member\).*loss of quorum/,
     );
   });
 

@@ -49,10 +49,10 @@ function describePass(report: CheckResult): string {
   const { watches, locks } = getCheckStatuses(report);
   const texts = [
     describeClaim(report),
-    ...notes.map(qualifyPass),
     gaps.some(({ kind }) => kind === 'out-of-time') && 'some faults need a longer --time',
     watches?.kind === 'skipped' && 'watches were not checked',
     locks?.kind === 'skipped' && 'locks were not checked',
+    ...notes.map(qualifyPass),
   ];
   return [...new Set(texts)].filter(Boolean).join('; ');
 }
