@@ -9,7 +9,10 @@ queue = redis.Redis("queue", socket_timeout=2)
 
 
 def connect():
-    connection = psycopg2.connect(host="db", user="postgres", connect_timeout=2)
+    # Without keepalives, a query would wait forever for a database that has lost power.
+    connection = psycopg2.connect(
+        host="db", user="postgres", connect_timeout=2, keepalives_idle=2, keepalives_interval=1
+    )
     connection.autocommit = True
     return connection
 

@@ -19,7 +19,10 @@ def store_orders(cursor):
 
 while True:
     try:
-        db = psycopg2.connect(host="db", user="postgres", connect_timeout=2, tcp_user_timeout=5000)
+        db = psycopg2.connect(
+            host="db", user="postgres", connect_timeout=2, tcp_user_timeout=5000, keepalives_idle=2,
+            keepalives_interval=1
+        )
         db.autocommit = True
         store_orders(db.cursor())
     except (psycopg2.Error, redis.RedisError) as error:
