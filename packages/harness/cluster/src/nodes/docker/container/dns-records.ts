@@ -13,8 +13,12 @@ type HostInterfaces = NodeJS.Dict<
 /**
  * A script that makes the DNS forwarder reread its files. It fails if the forwarder is not running. That is
  * harmless, because the forwarder reads the files when it starts.
+ *
+ * It also empties the ARP cache. A program may just have resolved an address that no node has any more, and
+ * its connection attempt would otherwise hang for up to a minute instead of failing within seconds.
  */
-export const reloadDnsScript = 'pkill -HUP -F /run/corral-dns/pid -x dnsmasq';
+export const reloadDnsScript =
+  'pkill -HUP -F /run/corral-dns/pid -x dnsmasq && ip neigh flush dev eth0';
 
 export function dnsFiles(plan: ClusterPlan, interfaces: HostInterfaces): readonly ArchiveFile[] {
   const hostAddress = findHostAddress(plan, interfaces);
