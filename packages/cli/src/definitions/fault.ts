@@ -43,6 +43,7 @@ Disks, power and clocks:
   Disk faults and power losses reach Corral's etcd, and every program that uses a path from --disk.
   Clock faults reach only Corral's own programs. A fault that would reach none of the data on its
   nodes is rejected, and one that misses some of it warns.
+  Unlike a kill, a power loss leaves the connections of a container node's peers half-open.
   Disk and clock faults last until they are healed, even if the node restarts.
   "corrupt" needs a --disk. Healing it boots the node, and leaves the file damaged.
 

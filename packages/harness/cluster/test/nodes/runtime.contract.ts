@@ -1,5 +1,7 @@
 // The contract tests that every runtime must pass (src/model/runtime/runtime.ts).
+import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { DirectedLink } from '@corral/check';
@@ -187,6 +189,25 @@ export function describeRuntime(
       const backward = { from: first, to: 'client' };
 
       expect(await probeAfterEachRule(runtime, forward, backward)).toEqual(expectedProbeResults);
+    });
+
+    it("holds back the close of a client's connection, and then resets it", async (context) => {
+      const { runtime } = fixture;
+      const [node] = await startFirstNodeOnly();
+      if (runtime.holdCloses === undefined) return context.skip('the runtime has no relays');
+      const { hostname, port } = new URL(node.doorUrls[0] ?? '');
+      const socket = connect(Number(port), hostname);
+      const closed = once(socket, 'end').catch((error: unknown) => error);
+      socket.write('GET /version HTTP/1.1\r\nHost: node\r\n\r\n');
+      await once(socket, 'data');
+
+      await runtime.holdCloses(node.plan.name, true);
+      await node.kill();
+      await runtime.probeLink({ from: 'client', to: node.plan.name });
+      expect(socket.readyState).toBe('open');
+
+      await runtime.holdCloses(node.plan.name, false);
+      expect(await closed).toMatchObject({ code: 'ECONNRESET' });
     });
 
     it('reports a link to a node that is down as unreachable', async () => {

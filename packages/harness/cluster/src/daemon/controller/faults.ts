@@ -502,6 +502,7 @@ export class FaultManager {
     const fault = this.#active.get(id);
     if (fault === undefined || !('node' in fault.record.spec)) return;
     const { spec } = fault.record;
+    if (spec.kind === 'power-loss') for (const node of nodes) this.#machines.endSilence(node);
     const remaining = getAffectedNodes(spec).filter((node) => !nodes.includes(node));
     if (remaining.length === 0) {
       this.#deactivate(id, replacedAt);

@@ -1,15 +1,16 @@
 // Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
 // back when its disk is healed.
 import { KeyedSerialQueue, errorFields, seededPrng } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
 import { getAffectedNodes, getMachineEffect } from '@corral/check/faults';
 import type { Fault, FaultRecord, UnsyncedData } from '@corral/check/faults';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../model/runtime/machine-faults.js';
-import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 
 export type MachineFaultsOptions = {
+  readonly runtime: Pick<NodeRuntime, 'holdCloses'>;
   readonly getHandle: (node: string) => NodeHandle;
   readonly listFaults: () => readonly FaultRecord[];
   /** Whether the node's member responds, and has noticed that its disk works again. */
@@ -26,6 +27,11 @@ export type MachineFaultsOptions = {
  */
 const recoveryTimeoutMs = 15_000;
 const pollIntervalMs = 100;
+/**
+ * How long relayed connections stay silent after a power loss. The host's kernel answers their TCP keepalives, so
+ * without a limit, a client that correctly relies on those would hang. Node.js needs 11 s at least to give up.
+ */
+const relaySilenceMs = 10_000;
 
 export class MachineFaults {
   readonly #options: MachineFaultsOptions;
@@ -37,6 +43,7 @@ export class MachineFaults {
   readonly #fullDiskNodes = new Set<string>();
   readonly #restarting = new Set<string>();
   readonly #rebooting = new Set<string>();
+  readonly #silenceTimers = new Map<string, Timer>();
 
   constructor(options: MachineFaultsOptions) {
     this.#options = options;
@@ -65,15 +72,38 @@ export class MachineFaults {
     });
   }
 
-  /** Kills a node, and returns how much file data each of its disks from `--disk` had not synced. */
+  /**
+   * Kills a node without notice to its peers, and returns how much file data each of its disks from `--disk` had
+   * not synced.
+   */
   async cutPower(node: string): Promise<readonly UnsyncedData[]> {
-    const handle = this.#options.getHandle(node);
-    const disks = await (handle.machine?.cutPower?.() ?? handle.kill().then(() => undefined));
+    const { runtime, getHandle, clock } = this.#options;
+    const handle = getHandle(node);
+    const cut = async () => {
+      await runtime.holdCloses?.(node, true);
+      return handle.machine?.cutPower?.() ?? handle.kill().then(() => undefined);
+    };
+    const disks = await cut().catch((error: unknown) => {
+      this.endSilence(node);
+      throw error;
+    });
+    const timer = clock.setTimer(relaySilenceMs, () => this.endSilence(node), { background: true });
+    this.#silenceTimers.get(node)?.cancel();
+    this.#silenceTimers.set(node, timer);
     return [...(disks ?? [])].map(([path, bytes]) =>
       bytes.kind === 'present'
         ? { node, path, bytes: bytes.value }
         : { node, path, bytes: null, reason: bytes.reason },
     );
+  }
+
+  /** Resets the relayed connections that a power loss has left open. A failure is only logged. */
+  endSilence(node: string): void {
+    const { runtime, logger } = this.#options;
+    this.#silenceTimers.get(node)?.cancel();
+    runtime.holdCloses?.(node, false).catch((error: unknown) => {
+      logger.error('cannot reset the connections of a node', { node, ...errorFields(error) });
+    });
   }
 
   /**

@@ -17,6 +17,8 @@ type PortForwarderOptions = {
   readonly hostPort: number;
   readonly connect: () => Duplex;
   readonly admit: AdmitConnection;
+  /** See `RelayedConnection`. */
+  readonly holdsCloses?: () => boolean;
   readonly clock: Clock;
   readonly prng: Prng;
 };
@@ -50,7 +52,7 @@ export class PortForwarder {
   setState(isUp: boolean, rules: PortRules): Promise<void> {
     const { toNode, toClient } = rules;
     // Reset the connections of a node that is down, because a killed container does not close them itself.
-    if (!isUp) this.reset();
+    if (!isUp && this.#options.holdsCloses?.() !== true) this.reset();
     if (rules !== this.#rules)
       for (const connection of this.#connections) connection.setRules(toNode, toClient);
     this.#rules = rules;
@@ -96,16 +98,16 @@ export class PortForwarder {
   }
 
   #forward(accepted: Socket): void {
-    const { connect, clock, prng } = this.#options;
+    const { connect, holdsCloses, clock, prng } = this.#options;
     const target = toEndpoint(connect());
     const connection: RelayedConnection = new RelayedConnection(
-      { accepted, target, clock, prng },
+      { accepted, target, holdsCloses, clock, prng },
       () => this.#connections.delete(connection),
     );
     // Treat a close before the end of the data as a reset, because a tunnel's stream can be aborted without
     // an error.
     target.on('close', () => {
-      if (!target.readableEnded) connection.reset();
+      if (!target.readableEnded && holdsCloses?.() !== true) connection.reset();
     });
     // Destroy a target socket that is still connecting. It would defer a reset until it has connected, which
     // may take minutes.

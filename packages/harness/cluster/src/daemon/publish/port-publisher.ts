@@ -55,6 +55,7 @@ export class PortPublisher implements PublishedRelays {
    * later.
    */
   readonly #rules = new Map<string, PortRules>();
+  readonly #heldNodes = new Set<string>();
   #reserve: DescriptorReserve | undefined;
   /** Tasks run one at a time, because two attempts to bind a port would make each other fail. */
   readonly #tasks = new SerialQueue();
@@ -134,6 +135,11 @@ export class PortPublisher implements PublishedRelays {
     for (const { forwarder } of this.#listEntries(nodeOnLink(link))) forwarder?.reset();
   }
 
+  holdCloses(node: string, isHeld: boolean): void {
+    if (isHeld) this.#heldNodes.add(node);
+    else if (this.#heldNodes.delete(node)) this.reset({ from: publishedEndpoint, to: node });
+  }
+
   /** Returns why a port is not served although its node is up. */
   findProblem(published: PublishedPort): string | undefined {
     return this.#entries.get(toKey(published))?.failure?.message;
@@ -182,6 +188,7 @@ export class PortPublisher implements PublishedRelays {
         );
       },
       admit: this.#reserve.admit,
+      holdsCloses: () => this.#heldNodes.has(handle.plan.name),
       clock,
       prng: prng.fork(`published port ${hostPort}`),
     });

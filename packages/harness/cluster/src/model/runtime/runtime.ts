@@ -255,6 +255,8 @@ export function isPublishedLink({ from, to }: DirectedLink): boolean {
 export interface PublishedRelays {
   setRule(link: DirectedLink, rule: LinkRule): Promise<void>;
   reset(link: DirectedLink): void;
+  /** See `NodeRuntime.holdCloses`. */
+  holdCloses(node: string, isHeld: boolean): void;
 }
 
 export const healthyLinkRule: LinkRule = {
@@ -327,6 +329,11 @@ export interface NodeRuntime {
   setLink(link: DirectedLink, rule: LinkRule): Promise<void>;
   /** Resets all connections that use the link. */
   resetLink(link: DirectedLink): Promise<void>;
+  /**
+   * While `isHeld` is set, the relays do not pass on that a node's connections have closed, as in a power loss.
+   * Clearing it resets those connections.
+   */
+  holdCloses?(node: string, isHeld: boolean): Promise<void>;
   /**
    * Tries to connect over the link, and reports whether the member at the other end responds, stays
    * silent or refuses the connection.

@@ -70,6 +70,11 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     return this.#updateState(node, { isUp });
   }
 
+  /** See `NodeRuntime.holdCloses`. */
+  holdCloses(node: string, isHeld: boolean): Promise<void> {
+    return this.#updateState(node, { holdsCloses: isHeld });
+  }
+
   async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
     // Do nothing if the ports are already open. That happens when a daemon has adopted a running cluster, and
     // is later asked to boot it.

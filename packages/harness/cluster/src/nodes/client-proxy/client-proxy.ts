@@ -26,6 +26,8 @@ type Address = { readonly host: string; readonly port: number };
 export type ClientProxyState = {
   /** For a process node, whether its etcd is listening. For a container node, whether the container is running. */
   readonly isUp: boolean;
+  /** See `NodeRuntime.holdCloses`. */
+  readonly holdsCloses?: boolean;
   /** The rule for traffic from clients to the node. */
   readonly there: LinkRule;
   /** The rule for traffic from the node to clients. */
@@ -81,6 +83,7 @@ export class ClientProxy {
 
   /** Resolves once `state` is in effect for new connections. */
   async setState(state: ClientProxyState): Promise<void> {
+    if (this.#state.holdsCloses === true && state.holdsCloses !== true) this.reset();
     this.#state = state;
     for (const connection of this.#connections) connection.setRules(state.there, state.back);
     const mode = toListenerMode(state.isUp, state.there, state.back);
@@ -128,7 +131,12 @@ export class ClientProxy {
     });
     connectTarget(accepted, address, this.#dependencies.admit, (target) => {
       const intercepted = this.#dependencies.intercept(target, toUrl(address));
-      const options = { accepted, target: intercepted ?? target, ...this.#dependencies };
+      const options = {
+        accepted,
+        target: intercepted ?? target,
+        holdsCloses: () => this.#state.holdsCloses === true,
+        ...this.#dependencies,
+      };
       const connection = new RelayedConnection(options, () => {
         this.#connections.delete(connection);
         this.#unwatchedConnections.delete(connection);

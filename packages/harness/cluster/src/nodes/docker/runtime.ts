@@ -258,6 +258,11 @@ export class DockerRuntime implements NodeRuntime {
     if (this.#clientProxies.isClientLink(link)) await this.#links.resetClients(link);
   }
 
+  holdCloses(node: string, isHeld: boolean): Promise<void> {
+    this.#publishedRelays?.holdCloses(node, isHeld);
+    return this.#clientProxies.holdCloses(node, isHeld);
+  }
+
   probeLink(link: DirectedLink): Promise<LinkProbe> {
     return this.#linkController(link).probe(link);
   }

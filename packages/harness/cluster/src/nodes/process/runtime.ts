@@ -159,6 +159,12 @@ export class ProcessRuntime implements NodeRuntime {
     else await this.#linkController(link).reset(link);
   }
 
+  holdCloses(node: string, isHeld: boolean): Promise<void> {
+    this.#links.holdCloses(node, isHeld);
+    this.#publishedRelays?.holdCloses(node, isHeld);
+    return this.#clientProxies.holdCloses(node, isHeld);
+  }
+
   probeLink(link: DirectedLink): Promise<LinkProbe> {
     return this.#linkController(link).probe(link);
   }

@@ -42,6 +42,7 @@ async function createFixture(healed: Fault, ...remaining: readonly Fault[]) {
   });
   let specs = [healed, ...remaining];
   const machines: MachineFaults = new MachineFaults({
+    runtime: {},
     clock,
     logger,
     getHandle: () => node,

@@ -12,7 +12,7 @@ import type {
 } from '../../../model/runtime/machine-faults.js';
 import { readSingleFile } from '../archive/tar.js';
 import { machineDir } from '../container/container-factory.js';
-import { liftDiskLimit, runDiskTool } from '../engine/disk-tool.js';
+import { liftDiskLimit, runDiskTool, silenceNode } from '../engine/disk-tool.js';
 import type { DiskCommand } from '../engine/disk-tool.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
@@ -32,7 +32,7 @@ const allFiles = '/**';
 const outdatedImageReason =
   'the image of an older release cannot count it; update the node with "corral upgrade"';
 
-/** The disks of one node. If the node has no disks, `withoutLimit` and `cutPower` only run their callback. */
+/** The disks of one node. If the node has no disks, `withoutLimit` only runs its callback. */
 export class NodeDisks {
   readonly paths: readonly string[];
   readonly #options: NodeDisksOptions;
@@ -100,20 +100,23 @@ export class NodeDisks {
   }
 
   /**
-   * Discards the disks' unsynced data, and then calls `kill`. The kernel would otherwise write that data back
-   * when the kill unmounts the disks. Returns the unsynced bytes of each disk, or undefined if no disk is
-   * mounted.
+   * Takes the node off the network, discards the disks' unsynced data, and then calls `kill`. The kernel would
+   * otherwise write that data back when the kill unmounts the disks. Returns the unsynced bytes of each disk, or
+   * undefined if no disk is mounted.
    */
   cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<UnsyncedBytes | undefined> {
-    const killOnly = (): Promise<undefined> => kill().then(() => undefined);
-    if (this.paths.length === 0) return killOnly();
+    const { engine, key, inspect } = this.#options;
     return this.#changes.run(async () => {
-      if ((await this.#readStartTime()) === undefined) return killOnly();
+      const hasDisks = this.paths.length > 0;
+      const info = await inspect();
       try {
+        if (info?.State.Running !== true || info.State.Restarting) return undefined;
+        if (!hasDisks) return await silenceNode(engine, key, info).then(() => undefined);
         await this.#stopInit();
         return parseUnsyncedBytes(await this.#run('power-off'), this.paths);
       } catch (cause) {
-        const message = `the node was killed, but its disks kept their unsynced data: ${errorMessage(cause)}`;
+        const problem = hasDisks ? 'its disks kept their unsynced data' : 'its peers were notified';
+        const message = `the node was killed, but ${problem}: ${errorMessage(cause)}`;
         throw new ClusterError('E_FAILED', message, { cause, remedies: [startRemedy] });
       } finally {
         await kill();

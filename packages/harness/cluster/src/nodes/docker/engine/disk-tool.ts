@@ -22,6 +22,12 @@ export const loopDeviceRules = ['b 7:* rwm', 'c 10:237 rwm'];
 export type DiskCommand = 'apply' | 'lift' | 'power-off' | 'match' | 'corrupt';
 
 const timeoutMs = 45_000;
+/**
+ * A command prefix that keeps a node from sending anything when its programs die, such as the FIN of each of
+ * their connections. It stops the programs first. Otherwise they would see network errors, and have time to
+ * sync what they have acknowledged.
+ */
+const silenceWrapper = ['sh', '-c', 'kill -STOP -1; ip link set dev eth0 down && exec "$@"', 'sh'];
 
 /**
  * Runs a command of the disk tool. Returns its output, or an empty string if the node is down. If the command
@@ -39,21 +45,43 @@ export async function runDiskTool(
   // Only `apply` and `match` use the `leaf` wrapper. The other commands may run while PID 1 is stopped, and
   // the wrapper would then wait for PID 1.
   const wrapper = command === 'apply' || command === 'match' ? ['/usr/lib/corral/leaf'] : [];
-  const signal = AbortSignal.timeout(timeoutMs);
-  const { code, stdout, stderr } = node.State.Paused
-    ? await runInSidecar(
-        engine,
-        key,
-        node,
-        ['nsenter', '--target=1', '--mount', '--cgroup', ...args],
-        {
-          PidMode: `container:${node.Id}`,
-          DeviceCgroupRules: loopDeviceRules,
-        },
-      )
-    : await execInContainer(engine, node.Id, [...wrapper, ...args], undefined, signal);
+  const silence = command === 'power-off' ? silenceWrapper : [];
+  const { code, stdout, stderr } = await runOnNode(
+    engine,
+    key,
+    node,
+    [...silence, ...args],
+    wrapper,
+  );
   if (code === 0) return stdout.replace(/\n$/, '');
   throw new Error(`${stdout}${stderr}`.trim() || `disks ${command} exited with ${code}`);
+}
+
+/** Does for a node without disks what `power-off` does first. The node must be killed afterward. */
+export async function silenceNode(
+  engine: Engine,
+  key: ClusterKey,
+  node: Docker.ContainerInspectInfo,
+): Promise<void> {
+  const { code, stdout, stderr } = await runOnNode(engine, key, node, [...silenceWrapper, 'true']);
+  if (code !== 0) throw new Error(`${stdout}${stderr}`.trim() || `ip exited with ${code}`);
+}
+
+/** `execWrapper` precedes the command unless the node is paused, in which case a sidecar runs the command. */
+function runOnNode(
+  engine: Engine,
+  key: ClusterKey,
+  node: Docker.ContainerInspectInfo,
+  args: readonly string[],
+  execWrapper: readonly string[] = [],
+): Promise<ExecResult> {
+  if (!node.State.Paused) {
+    const signal = AbortSignal.timeout(timeoutMs);
+    return execInContainer(engine, node.Id, [...execWrapper, ...args], undefined, signal);
+  }
+  const enter = ['nsenter', '--target=1', '--mount', '--net', '--cgroup'];
+  const config = { PidMode: `container:${node.Id}`, DeviceCgroupRules: loopDeviceRules };
+  return runInSidecar(engine, key, node, [...enter, ...args], config);
 }
 
 /**
@@ -92,7 +120,7 @@ export async function runInSidecar(
     HostConfig: {
       ...config,
       NetworkMode: 'none',
-      CapAdd: ['SYS_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
+      CapAdd: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
       SecurityOpt: ['apparmor=unconfined', 'label=disable', ...seccomp],
       Init: false,
     },

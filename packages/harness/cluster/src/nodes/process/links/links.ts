@@ -29,6 +29,7 @@ export class ProcessLinks {
   readonly #rules = new Map<string, LinkRule>();
   /** The `endpointKey` of each service that is currently up on a node. */
   readonly #upEndpoints = new Set<string>();
+  readonly #heldNodes = new Set<string>();
   #plan: ClusterPlan;
 
   constructor(options: {
@@ -77,6 +78,13 @@ export class ProcessLinks {
       ...this.#relaysOnLink({ from: to, to: from }),
     ];
     for (const relay of relays) relay.reset();
+  }
+
+  /** See `NodeRuntime.holdCloses`. */
+  holdCloses(node: string, isHeld: boolean): void {
+    if (isHeld) this.#heldNodes.add(node);
+    else if (this.#heldNodes.delete(node))
+      for (const { name } of this.#plan.nodes) this.reset({ from: node, to: name });
   }
 
   /**
@@ -164,6 +172,7 @@ export class ProcessLinks {
       targetHost: address,
       ports,
       admit: this.#admit,
+      holdsCloses: () => [source, target].some(({ name }) => this.#heldNodes.has(name)),
       peerPorts: listPorts({ ...currentUrls(target), client: [] }),
       clock: this.#clock,
       prng: this.#prng.fork(`${source.name}>${target.name}`),

@@ -38,6 +38,8 @@ type RelayOptions = {
   /** Decides whether a new connection is accepted. Connections to `peerPorts` are always accepted. */
   readonly admit?: AdmitConnection | undefined;
   readonly peerPorts?: readonly number[];
+  /** See `RelayedConnection`. */
+  readonly holdsCloses?: () => boolean;
   readonly clock: Clock;
   readonly prng: Prng;
 };
@@ -196,14 +198,14 @@ export class LinkRelay {
           accepted.on('close', () => this.#stalledSockets.delete(accepted));
           return;
         }
-        const { targetHost, peerPorts = [], admit, clock, prng } = this.#options;
+        const { targetHost, peerPorts = [], admit } = this.#options;
         const isExempt = admit === undefined || peerPorts.includes(port);
         connectTarget(
           accepted,
           { host: targetHost, port },
           isExempt ? () => true : admit,
           (target) => {
-            const connection = new RelayedConnection({ accepted, target, clock, prng }, () =>
+            const connection = new RelayedConnection({ ...this.#options, accepted, target }, () =>
               this.#connections.delete(connection),
             );
             this.#connections.add(connection);

@@ -37,7 +37,9 @@ function createFixture({
     wait: () => Promise.resolve((info.State.Running = !exits)),
     getArchive: async () => Readable.from([await createTar([{ path: '/status', text: status }])]),
     exec({ Cmd: args }: { Cmd: readonly string[] }) {
-      steps.push(args.slice(args.indexOf('/usr/lib/corral/disks') + 1).join(' '));
+      if (args.join().includes('eth0 down')) steps.push('link down');
+      const toolIndex = args.indexOf('/usr/lib/corral/disks');
+      if (toolIndex >= 0) steps.push(args.slice(toolIndex + 1).join(' '));
       return Promise.resolve({
         start: () => Promise.resolve(Readable.from([output])),
         inspect: () => Promise.resolve({ ExitCode: exitCode }),
@@ -118,7 +120,7 @@ describe('a power loss', () => {
       ['/data', observed(104_116)],
       ['/my disk', notObserved('cachestat(2) needs Linux 6.5')],
     ]);
-    expect(steps).toEqual(['SIGSTOP', 'power-off', 'SIGKILL']);
+    expect(steps).toEqual(['SIGSTOP', 'link down', 'power-off', 'SIGKILL']);
   });
 
   it('does not take the silence of an older image for zero', async () => {
@@ -146,18 +148,18 @@ describe('a power loss', () => {
     expect(steps).toEqual(['SIGKILL']);
   });
 
-  it('only kills a node without disks', async () => {
+  it('takes a node without disks off the network before the kill', async () => {
     const { machine, steps } = createFixture({ paths: [] });
 
     expect(await machine.cutPower()).toEqual(new Map());
-    expect(steps).toEqual(['SIGKILL']);
+    expect(steps).toEqual(['link down', 'SIGKILL']);
   });
 
   it.each([false, true])('fails if the tool fails (the node exits: %s)', async (exits) => {
     const { machine, steps } = createFixture({ output: 'not the disk', exitCode: 1, exits });
 
     await expect(machine.cutPower()).rejects.toThrow('kept their unsynced data: not the disk');
-    expect(steps).toEqual(['SIGSTOP', 'power-off', 'SIGKILL']);
+    expect(steps).toEqual(['SIGSTOP', 'link down', 'power-off', 'SIGKILL']);
   });
 });
 

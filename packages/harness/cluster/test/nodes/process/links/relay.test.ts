@@ -22,7 +22,12 @@ let lastOctet = 10;
 async function startEchoBehindRelay({
   clock = systemClock,
   isSilent = false,
-}: { readonly clock?: Clock; readonly isSilent?: boolean } = {}): Promise<{
+  holdsCloses = false,
+}: {
+  readonly clock?: Clock;
+  readonly isSilent?: boolean;
+  readonly holdsCloses?: boolean;
+} = {}): Promise<{
   readonly relay: LinkRelay;
   readonly targets: Socket[];
   /** Resolves once the server has received data on `count` connections. */
@@ -47,6 +52,7 @@ async function startEchoBehindRelay({
     listenHost,
     targetHost: '127.0.0.1',
     ports: [port],
+    holdsCloses: () => holdsCloses,
     clock,
     prng,
   });
@@ -112,6 +118,27 @@ async function waitForRoundTrips(dial: () => Promise<Client>): Promise<void> {
 }
 
 describe('LinkRelay', () => {
+  it.for(['destroy', 'resetAndDestroy'] as const)(
+    'holds back the %s of a target that loses power, also after a change of rules',
+    async (close) => {
+      const { relay, targets, dial } = await startEchoBehindRelay({ holdsCloses: true });
+      const client = await dial();
+      client.socket.write('hello');
+      await client.waitForText('hello');
+
+      targets[0]?.[close]();
+      await waitForRoundTrips(dial);
+      await relay.setRules(healthyLinkRule, healthyLinkRule);
+      client.socket.write('anyone there?');
+      await waitForRoundTrips(dial);
+      expect(client.closeState).toBe('no');
+
+      relay.reset();
+      await client.closePromise;
+      expect(client.closeState).toBe('reset');
+    },
+  );
+
   it('relays both data and the end of the stream', async () => {
     const { dial } = await startEchoBehindRelay();
     const client = await dial();
