@@ -86,7 +86,6 @@ export async function injectNodeFault(
   const spec = parseFault({ kind, node: nodes.map(({ name }) => name).join(','), ...values });
   if (flags.check === true && needsMachineControl(kind)) await cluster.checkFault(spec);
   const descriptor = nodeFaults[kind];
-  const names = nodes.map(formatNodeWithRole).join(', ');
   // Expect a new leader only if the fault takes the current leader down. A fault without an `action` takes
   // no node down, so it may not cause an election.
   const lostNodes = descriptor.action === undefined ? [] : nodes;
@@ -98,6 +97,14 @@ export async function injectNodeFault(
       // a seed.
       const injectedValues =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
+      // A power loss also takes down the Compose containers that share written files with its targets.
+      const others = (record === undefined ? [] : getAffectedNodes(record.spec)).filter((name) =>
+        nodes.every((node) => node.name !== name),
+      );
+      const names = [
+        ...nodes.map(formatNodeWithRole),
+        ...others.map((name) => `${name} (shares files)`),
+      ].join(', ');
       const text =
         descriptor.formatInjection?.(names, injectedValues) ?? `${descriptor.past} ${names}`;
       const dataText = describeDataReport(record ?? {});

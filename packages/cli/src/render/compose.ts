@@ -76,8 +76,7 @@ export function formatTranslation(nodes: readonly TranslatedNode[]): string {
       ([target, path]) => `    disk   ${target}, at ${path} on the node`,
     ),
     ...Object.entries(node.sharedVolumes).map(
-      ([target, volume]) =>
-        `    shares ${target}, the volume ${volume}, which no power loss reaches`,
+      ([target, volume]) => `    shares ${target}, the volume ${volume}`,
     ),
     ...node.ports.map(
       ({ port, hostPort }) =>

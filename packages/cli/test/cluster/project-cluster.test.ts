@@ -54,7 +54,7 @@ function createProjects({
     const plan = {
       ...new Cluster(home, name).plan,
       ...(/(compose|stack)\.ya?ml$/.test(file)
-        ? { compose: { files: [at(file)], sharesMounts: true, warnings: [] } }
+        ? { compose: { files: [at(file)], layout: 3 as const, warnings: [] } }
         : file && { clusterFile: at(file) }),
       bootDir: layout.bootDir && at(layout.bootDir),
     };

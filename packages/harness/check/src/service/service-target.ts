@@ -38,6 +38,8 @@ export interface FaultableService extends FaultInjector, ExitSource, RecoveryHos
   listPowerSets?(): Promise<readonly (readonly string[])[]>;
   /** Returns the nodes to which another container is connected, or has been in the last minute. */
   listServerNodes?(): Promise<readonly string[]>;
+  /** Throws ClusterError E_DISK_LOW if a disk is full without a fault, which is then the likely cause of a failure. */
+  requireRoom?(): Promise<void>;
   /** Called when the service has recovered from a round. */
   endRound?(): void;
   /** Returns what points to the service that has broken since `since`. */

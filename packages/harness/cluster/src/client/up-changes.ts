@@ -25,6 +25,7 @@ import {
 } from '../model/store-settings/requested-settings.js';
 import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
 import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
+import { planBindEdits } from './bind-edits.js';
 import { checkNewCluster, checkPorts, createCluster } from './create-cluster.js';
 import { DaemonClient } from './daemon-client.js';
 import { withValidators } from './dev/cluster-code.js';
@@ -39,12 +40,13 @@ import { planMountRepairs, repairMounts } from './stale-mounts.js';
 type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
 
 /** The part of `Cluster` that `up` needs. */
-type TargetCluster = Parameters<typeof repairMounts>[0] & {
-  faults(): Promise<readonly FaultRecord[]>;
-  isRunning(): Promise<boolean>;
-  stop(onProgress: Observer['onProgress']): Promise<void>;
-  startAvailable(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
-};
+type TargetCluster = Parameters<typeof repairMounts>[0] &
+  Parameters<typeof planBindEdits>[0] & {
+    faults(): Promise<readonly FaultRecord[]>;
+    isRunning(): Promise<boolean>;
+    stop(onProgress: Observer['onProgress']): Promise<void>;
+    startAvailable(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
+  };
 
 type Step = {
   /** One imperative phrase for each change, such as `publish w1=8000`. The boot or start itself is not listed. */
@@ -173,7 +175,7 @@ async function planUpdate(
   await checkPorts(options.home, spec);
   const imageWarnings = await checkImages(plan, spec.loadImage ?? []);
   if (isRunning) return planRollout(cluster, state, spec, options.signal);
-  const changes = planStart(cluster, state, spec, plan);
+  const changes = await planStart(cluster, state, spec, plan);
   const start = { ...changes, warnings: [...changes.warnings, ...imageWarnings] };
   if (clusterFile === undefined || movedPlan === undefined) return start;
   checkNewMounts(movedPlan, options.home);
@@ -195,12 +197,12 @@ async function planUpdate(
   return { ...start, steps: [move, ...start.steps] };
 }
 
-function planStart(
+async function planStart(
   cluster: TargetCluster,
   state: ClusterState,
   spec: ClusterSpec,
   plan: ClusterPlan,
-): UpChanges {
+): Promise<UpChanges> {
   const { plan: newPlan, warnings } = withCloudConfigs(plan, spec);
   requireEtcd(newPlan);
   requireMounts(newPlan);
@@ -220,7 +222,8 @@ function planStart(
       return cluster.startAvailable(onProgress, signal);
     },
   };
-  return { was: 'stopped', steps: [start], resources: newPlan, warnings };
+  const edits = await planBindEdits(cluster, state, newPlan, []);
+  return { was: 'stopped', steps: [...edits, start], resources: newPlan, warnings };
 }
 
 async function planRollout(
@@ -242,6 +245,7 @@ async function planRollout(
     : loadImage.map((image) => ({ image, nodes: ['the nodes that lack it'] }));
   const repairs = status ? await planMountRepairs(cluster, (text) => warnings.push(text)) : [];
   const steps: (Step & { readonly isNeeded?: boolean })[] = [
+    ...(status ? await planBindEdits(cluster, state, plan, status.nodes) : []),
     {
       changes: [
         ...(hasOutdatedDaemon(state) && !state.isTemporary ? ['replace the outdated daemon'] : []),

@@ -38,7 +38,7 @@ it('knows the variables, commands, secrets and configs of a Compose project', ()
 
   expect(
     listVisible(
-      { mount, composeProject: { files: [], sharesMounts: true, warnings: [], workers } },
+      { mount, composeProject: { files: [], layout: 3, warnings: [], workers } },
       `${secrets} timescale release-1 orders-1`,
     ),
   ).toEqual(['timescale', 'release-1', 'orders-1']);

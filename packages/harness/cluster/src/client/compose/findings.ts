@@ -1,10 +1,8 @@
 // Finds everything in a Compose project that Corral would not honor.
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { tryOrUndefined } from '@corral/kit';
-import { pathsOverlap } from '../../model/mounts/path-overlap.js';
 import type { ComposePlan } from '../../model/plan/compose-plan.js';
 import { nodeCapabilities } from '../../nodes/docker/container/node-container.js';
-import { listBindSources, listStalePaths } from './binds.js';
 import { countReplicas, expandPortRange, listFiles, listServices } from './config.js';
 import type { ComposeConfig, Service, Volume } from './config.js';
 import { getTreatment, noDevices, noDocker } from './keys.js';
@@ -28,17 +26,16 @@ export function listFindings(
   readonly warnings: readonly string[];
 } {
   const [errors, warnings] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
-  // A cluster of an older release keeps a separate copy for each mount.
-  const joinsOverlaps = stored === undefined || stored.sharesMounts;
+  const hasOldLayout = stored !== undefined && stored.layout < 3;
   for (const [name, service] of listServices(config)) {
     const findings = [
       ...checkKeys(service),
       ...checkNetworks(config, service),
       ...checkPorts(config, service),
-      ...(service.volumes ?? []).flatMap((volume) => checkVolume(config, volume) ?? []),
-      ...(joinsOverlaps ? checkOverlaps(service) : []),
+      ...(service.volumes ?? []).flatMap(
+        (volume) => checkVolume(config, volume, hasOldLayout) ?? [],
+      ),
       ...checkFiles(config, service),
-      ...checkJobOutputs(config, service),
     ];
     for (const { key, reason, remedy } of findings) {
       const [lines, text] =
@@ -152,7 +149,11 @@ function* checkPorts(config: ComposeConfig, service: Service): Generator<Finding
   }
 }
 
-function checkVolume(config: ComposeConfig, volume: Volume): Finding | undefined {
+function checkVolume(
+  config: ComposeConfig,
+  volume: Volume,
+  hasOldLayout: boolean,
+): Finding | undefined {
   const { type, source = '', target } = volume;
   const key = `${type} ${type === 'volume' && source !== '' ? source : target}`;
   if (!['bind', 'volume', 'tmpfs'].includes(type) || volume.volume?.subpath !== undefined)
@@ -162,7 +163,7 @@ function checkVolume(config: ComposeConfig, volume: Volume): Finding | undefined
       remedy: 'use a whole volume, a bind mount or tmpfs',
     };
   if (source === '') return undefined;
-  if (type === 'bind') return checkBind(key, volume, isSharedBind(config, source));
+  if (type === 'bind') return checkBind(key, volume, hasOldLayout);
   const { external, driver = 'local', driver_opts: options } = config.volumes?.[source] ?? {};
   if (driver !== 'local' || options !== undefined)
     return {
@@ -175,24 +176,10 @@ function checkVolume(config: ComposeConfig, volume: Volume): Finding | undefined
     : undefined;
 }
 
-function isSharedBind(config: ComposeConfig, source: string): boolean {
-  const overlaps = (other: Volume): boolean =>
-    other.type === 'bind' && pathsOverlap(source, other.source ?? '');
-  const users = listServices(config)
-    .map(([, service]) => service)
-    .filter(({ volumes = [] }) => volumes.some(overlaps));
-  return (
-    users.reduce((sum, user) => sum + countReplicas(user), 0) > 1 &&
-    users.some(({ volumes = [] }) =>
-      volumes.some((other) => overlaps(other) && other.read_only !== true),
-    )
-  );
-}
-
 function checkBind(
   key: string,
   { source = '', read_only: isReadOnly, bind }: Volume,
-  isShared: boolean,
+  hasOldLayout: boolean,
 ): Finding | undefined {
   const stats = tryOrUndefined(() => statSync(source));
   const isSpecial = stats !== undefined && !stats.isFile() && !stats.isDirectory();
@@ -209,8 +196,8 @@ function checkBind(
     };
   if (stats === undefined && (bind === undefined || bind.create_host_path === false))
     return { key, reason: `${source} does not exist`, remedy: 'create it, or correct the path' };
-  const sharing = isShared
-    ? ", and no container sees another's writes; use a named volume to share files"
+  const sharing = hasOldLayout
+    ? '; an older release created the cluster, so neither other containers nor edits in a directory reach it, until "corral up --recreate" deletes the data'
     : '';
   if (stats === undefined)
     return {
@@ -223,47 +210,6 @@ function checkBind(
         key,
         reason: `it is writable, so the node gets a copy of ${source}, with any data in it${sharing}`,
       };
-}
-
-function* checkOverlaps(service: Service): Generator<Finding> {
-  const sources = listBindSources(service, true);
-  for (const source of sources) {
-    const { path, exists, targets, parent } = source;
-    for (const stalePath of exists ? [] : listStalePaths(source, sources, service))
-      yield {
-        key: `bind ${targets[0]}`,
-        reason: `its files do not appear at ${stalePath}, unless you create ${path}`,
-      };
-    // The user expects a single file or a read-only directory to follow edits, as it does in any other mount.
-    if (parent !== undefined && exists)
-      yield {
-        key: `bind ${targets[0]}`,
-        reason: `it is in the node's copy of ${parent.path}, so an edit of ${path} needs "corral reset"`,
-      };
-  }
-}
-
-/** A directory that is still missing, and that a job writes to before the service starts, is meant to pass files. */
-function* checkJobOutputs(
-  { services }: ComposeConfig,
-  { depends_on: dependencies = {}, volumes = [] }: Service,
-): Generator<Finding> {
-  for (const [job, { condition }] of Object.entries(dependencies)) {
-    if (condition !== 'service_completed_successfully') continue;
-    const outputs = (services?.[job]?.volumes ?? []).filter((volume) => volume.read_only !== true);
-    for (const { type, source = '', target } of volumes) {
-      if (
-        type === 'bind' &&
-        !existsSync(source) &&
-        outputs.some((output) => output.source === source)
-      )
-        yield {
-          key: `bind ${target}`,
-          reason: `it would lack what ${job} writes there on another node`,
-          remedy: `use a named volume, or create those files first, with "docker compose run ${job}"`,
-        };
-    }
-  }
 }
 
 function* checkFiles(config: ComposeConfig, service: Service): Generator<Finding> {

@@ -7,7 +7,7 @@ import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
 import type { Redactor } from '@corral/kit';
 import { isDaemonListening } from '../../daemon/rpc/control-socket.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
-import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-plan.js';
+import { composeDiskPath, getDefaultComposeDisk } from '../../model/plan/compose-plan.js';
 import type { ComposePlan } from '../../model/plan/compose-plan.js';
 import { optionError } from '../../model/plan/option-error.js';
 import { clusterOptions } from '../../model/plan/options.js';
@@ -64,7 +64,7 @@ export async function loadComposeProject(
   const {
     workers,
     warnings: nodeWarnings,
-    sharesMounts,
+    layout,
     ports,
     ...fields
   } = translateProject(config, images, kept);
@@ -95,8 +95,8 @@ export async function loadComposeProject(
     runtime: 'docker',
     workers: workers.length,
     publish,
-    disk: spec.disk ?? (hasDisks ? [defaultComposeDisk] : []),
-    composeProject: { files, root, workers, sharesMounts, warnings: texts },
+    disk: spec.disk ?? (hasDisks ? [getDefaultComposeDisk(layout)] : []),
+    composeProject: { files, root, workers, layout, warnings: texts },
   };
 }
 

@@ -2,9 +2,10 @@
 import { createHash } from 'node:crypto';
 import { clientEndpoint } from '@corral/check/faults';
 import type { ClusterSpec, NodeSlot } from '../../model/plan/cluster-plan.js';
-import { composeCentralName } from '../../model/plan/compose-plan.js';
+import { composeCentralName, currentComposeLayout } from '../../model/plan/compose-plan.js';
 import type {
   ComposeContainer,
+  ComposeLayout,
   ComposePlan,
   ComposeProject,
   DependencyCondition,
@@ -20,7 +21,7 @@ import { planStorage } from './storage.js';
 import type { Storage } from './storage.js';
 import { renderCloudConfig, toContainerName } from './units.js';
 
-type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'sharesMounts'> &
+type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'layout'> &
   Pick<ClusterSpec, 'cloudConfigs'> &
   Readonly<Record<'mount' | 'loadImage', readonly string[]>> & {
     readonly ports: readonly PortRequest[];
@@ -64,10 +65,11 @@ export function translateProject(
   images: ReadonlyMap<string, ServiceImage>,
   stored?: ComposePlan,
 ): Translation {
-  const translation = translate(config, images, true);
-  if (stored === undefined || stored.sharesMounts) return translation;
   // The data of an older cluster must stay where it is.
-  const separate = translate(config, images, false);
+  if (stored?.layout !== 1)
+    return translate(config, images, stored?.layout ?? currentComposeLayout);
+  const translation = translate(config, images, 2);
+  const separate = translate(config, images, 1);
   const nodes = separate.workers
     .filter(({ container }, i) => container.version !== translation.workers[i]?.container.version)
     .map(({ name }) => name);
@@ -79,9 +81,9 @@ export function translateProject(
 function translate(
   config: ComposeConfig,
   images: ReadonlyMap<string, ServiceImage>,
-  sharesMounts: boolean,
+  layout: ComposeLayout,
 ): Translation {
-  const instances = listInstances(config, images, sharesMounts);
+  const instances = listInstances(config, images, layout);
   const toRules = (list: (instance: Instance) => readonly string[]): readonly string[] =>
     instances.flatMap((instance) => list(instance).map((text) => `${instance.slot}=${text}`));
   const cloudConfigs = instances.map((instance) => {
@@ -90,10 +92,10 @@ function translate(
     return [slot, { file: `the service ${name}`, text }] as const;
   });
   return {
-    sharesMounts,
+    layout,
     workers: instances.map((instance) => ({
       name: instance.node,
-      container: toContainer(instance, instances, config),
+      container: toContainer(instance, instances, config, layout),
     })),
     warnings: instances
       .filter(({ name, node, replica, service }) => node !== getUsualName(name, service, replica))
@@ -111,7 +113,7 @@ function translate(
 function listInstances(
   config: ComposeConfig,
   images: ReadonlyMap<string, ServiceImage>,
-  sharesMounts: boolean,
+  layout: ComposeLayout,
 ): readonly Instance[] {
   const instances: Instance[] = [];
   for (const [name, service] of listServices(config)) {
@@ -120,7 +122,7 @@ function listInstances(
       image.layers.length > 0 ? image.layers : image.name,
       guessProgram(service, image),
     ]);
-    const storage = planStorage(config, service, image, sharesMounts);
+    const storage = planStorage(config, service, image, layout);
     const unit = `${isUserService(`${name}.service`) && /^\w/.test(name) ? '' : 'compose-'}${name}.service`;
     const isFree = (node: string): boolean =>
       !reservedNames.includes(node) &&
@@ -147,9 +149,10 @@ function toContainer(
   instance: Instance,
   all: readonly Instance[],
   config: ComposeConfig,
+  layout: ComposeLayout,
 ): ComposeContainer {
   const { name, service, node, unit, image, group, storage } = instance;
-  const { shared } = storage;
+  const { shared, copies } = storage;
   const sharedPaths = shared.filter(({ isReadOnly }) => !isReadOnly).map(({ target }) => target);
   const definition = {
     request: toCreateRequest(service, {
@@ -157,12 +160,13 @@ function toContainer(
       image: image.tag ?? image.name,
       mounts: storage.mounts,
     }),
-    entries: storage.entries,
+    entries: [...storage.entries, ...(layout >= 3 ? shared : [])],
     files: storage.files,
     sysctls: Object.entries(service.sysctls ?? {})
       .filter(([key]) => isNodeSysctl(key))
       .map((entry) => entry.join('=')),
-    ...(shared.length > 0 && { sharedDirs: shared.map(({ path }) => path) }),
+    ...(layout < 3 && shared.length > 0 && { sharedDirs: shared.map(({ path }) => path) }),
+    ...(layout >= 3 && { copies, hasLayerOnDisk: true }),
   };
   const version = digest([definition, image.config, image.layers]);
   const lockedBytesMax = listUlimits(service).find(({ Name }) => Name === 'memlock')?.Hard ?? 0;
@@ -188,11 +192,13 @@ function toContainer(
         isRequired: required,
       }),
     ),
-    diskPaths: Object.fromEntries(storage.entries.map(({ target, path }) => [target, path])),
+    diskPaths: mapTargets(storage.entries),
     ...(shared.length > 0 && {
       sharedVolumes: Object.fromEntries(shared.map(({ target, volume }) => [target, volume])),
     }),
     ...(sharedPaths.length > 0 && { sharedPaths }),
+    ...(layout >= 3 && shared.length > 0 && { sharedDiskPaths: mapTargets(shared) }),
+    ...(copies.length > 0 && { copies }),
     ...((lockedBytesMax < 0 || lockedBytesMax > defaultLockedBytes) && { lockedBytesMax }),
     version,
     files: [
@@ -204,6 +210,10 @@ function toContainer(
       { path: '/etc/corral/compose.json', text: JSON.stringify(definition), mode: 0o600 },
     ],
   };
+}
+
+function mapTargets(entries: Storage['entries']): Readonly<Record<string, string>> {
+  return Object.fromEntries(entries.map(({ target, path }) => [target, path]));
 }
 
 function listAliases(

@@ -1,4 +1,5 @@
 // Decides which named volumes of a project are the same, and which of them are shared between nodes. Does no I/O.
+import type { ComposeLayout } from '../../model/plan/compose-plan.js';
 import { countReplicas, listServices } from './config.js';
 import type { ComposeConfig } from './config.js';
 
@@ -8,14 +9,14 @@ export type NamedVolume = {
   readonly isShared: boolean;
 };
 
-/** `key` must be one that a service mounts. For `sharesMounts`, see `ComposePlan`. */
+/** `key` must be one that a service mounts. */
 export function resolveVolume(
   config: ComposeConfig,
   key: string,
-  sharesMounts: boolean,
+  layout: ComposeLayout,
 ): NamedVolume {
   const getName = (source: string): string =>
-    (sharesMounts ? config.volumes?.[source]?.name : undefined) ?? `${config.name}_${source}`;
+    (layout >= 2 ? config.volumes?.[source]?.name : undefined) ?? `${config.name}_${source}`;
   const users = listServices(config)
     .map(([, service]) => ({
       count: countReplicas(service),
@@ -30,6 +31,6 @@ export function resolveVolume(
   return {
     key: mounts.flatMap(({ source }) => source ?? []).sort()[0] ?? key,
     isShared:
-      containerCount > 1 && (sharesMounts || mounts.some((mount) => mount.read_only !== true)),
+      containerCount > 1 && (layout >= 2 || mounts.some((mount) => mount.read_only !== true)),
   };
 }

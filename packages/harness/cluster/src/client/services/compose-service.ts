@@ -3,6 +3,7 @@ import { listNodes } from '@corral/check/service';
 import type { CheckedService, Note, ServiceLayout } from '@corral/check/service';
 import { listDependencies } from '../../model/plan/compose-order.js';
 import { listServerNodes } from './compose-connections.js';
+import { ComposeData } from './compose-data.js';
 import { confirmUnhealthy } from './compose-health.js';
 import type { ComposeOperator } from './compose-operator.js';
 import type { ComposeStates } from './compose-states.js';
@@ -24,16 +25,19 @@ export function toComposeService(
     const dependencies = listDependencies(cluster.plan.nodes, node).map((use) => use.node);
     return { ...other, hasRestartPolicy: states.hasRestartPolicy(node), dependencies };
   });
+  const data = new ComposeData(cluster);
   return {
     ...service,
     layout: { ...service.layout, services },
     listJobs: () => states.listJobs(),
-    listDataNodes: () => states.listDataNodes(),
     listServerNodes: () =>
       listServerNodes(
         cluster,
         listNodes(services).filter((node) => !states.isJob(node)),
       ),
+    listDataNodes: () => data.listDataNodes(service.layout.diskTargets),
+    listPowerSets: () => data.listPowerSets(),
+    requireRoom: () => data.requireRoom(),
     endRound: () => operator.endRound(),
     skipRestartDelays: () => operator.skipRestartDelays(),
     async findUnhealthy(withinMs, signal, awaitsStart = true) {

@@ -1,16 +1,12 @@
-// Observes the containers of a Compose project during a check: their states, their health and their data.
+// Observes the containers of a Compose project during a check: their states and their health.
 import type { ServiceLayout } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
-import { composeDiskMarker } from '../../model/plan/compose-plan.js';
 import { hasRestartPolicy } from '../../model/plan/compose-restart.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import type { HostCluster } from './service-cluster.js';
 import type { ServiceLogs } from './service-logs.js';
 import { failTo } from './service-recovery.js';
-
-/** Prints the first file below the paths in the arguments that has changed since the container was created. */
-const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -quit`;
 
 export class ComposeStates {
   /** The result of the last `inspect`. */
@@ -22,7 +18,6 @@ export class ComposeStates {
   readonly #completed = new Set<string>();
   /** The states just before the first fault. Undefined until that fault. */
   #baseline: ReadonlyMap<string, UserUnit> | undefined;
-  readonly #dataNodes = new Set<string>();
   /** The query in progress. It runs a command on every node, so concurrent callers share it. */
   #query: Promise<readonly NodeStatus[]> | undefined;
 
@@ -109,21 +104,5 @@ export class ComposeStates {
       `${node} exited with code ${code} and stays down, because ${reason}; ` +
       (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
     );
-  }
-
-  async listDataNodes(): Promise<readonly string[]> {
-    const { diskTargets } = this.#layout;
-    const searches = diskTargets.map(async (node) => {
-      const paths = Object.values(this.getContainer(node).diskPaths);
-      if (paths.length === 0 || this.#dataNodes.has(node)) return;
-      const command = ['sh', '-c', findDataScript, 'sh', ...paths];
-      const { code, stdout } = await this.#cluster
-        .exec(node, command)
-        .catch(failTo(`look for data on ${node}`));
-      // The search fails if a file disappears meanwhile, which also shows that the service writes.
-      if (stdout !== '' || code !== 0) this.#dataNodes.add(node);
-    });
-    await Promise.all(searches);
-    return diskTargets.filter((node) => this.#dataNodes.has(node));
   }
 }

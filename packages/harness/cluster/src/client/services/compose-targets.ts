@@ -61,7 +61,7 @@ export function selectComposeServices(
   const named = requested?.map(find) ?? [];
   const services = listNames(candidates).map((name): Service => {
     const container = find(name);
-    const { unit, sharedPaths } = container;
+    const { unit } = container;
     const hosts = nodes.filter((node) => node.compose?.unit === unit && !jobs.includes(node.name));
     return {
       name,
@@ -69,7 +69,6 @@ export function selectComposeServices(
       nodes: hosts.map((node) => node.name),
       group: chooseGroup(container, named),
       hasVolume: hasVolume(container),
-      sharesVolume: sharedPaths !== undefined,
       mustRun: true,
     };
   });
@@ -93,8 +92,8 @@ function chooseGroup(container: ComposeContainer, named: readonly ComposeContain
   return `named ${isJoined ? image : group}`;
 }
 
-function hasVolume({ diskPaths }: ComposeContainer): boolean {
-  return Object.keys(diskPaths).length > 0;
+function hasVolume({ diskPaths, sharedPaths }: ComposeContainer): boolean {
+  return Object.keys(diskPaths).length > 0 || sharedPaths !== undefined;
 }
 
 /**

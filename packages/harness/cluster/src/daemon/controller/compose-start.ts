@@ -8,6 +8,7 @@ import type { ComposeContainer, DependencyCondition } from '../../model/plan/com
 import { endRestartDelayScript } from '../../model/plan/compose-restart.js';
 import type { NodeHandle, NodeUnitInfo } from '../../model/runtime/runtime.js';
 import { viewLogsRemedy } from '../../model/status/boot-errors.js';
+import { findFullDiskScript, toFullDiskError } from '../../model/status/compose-room.js';
 import { formatNodeList } from '../../model/status/node-names.js';
 
 type Member = {
@@ -246,6 +247,8 @@ async function toError(
   logUnit: string,
 ): Promise<ClusterError> {
   const { name } = node.plan;
+  const diskError = toFullDiskError(name, (await node.run?.(findFullDiskScript))?.stdout);
+  if (diskError !== undefined) return diskError;
   const health =
     unit?.container?.health === 'unhealthy'
       ? await node.run?.(`${composeScriptPath} health`)

@@ -36,6 +36,7 @@ import { NodeLifecycle } from './node-lifecycle.js';
 import { ChangeQueue } from './change-queue.js';
 import { createRolloutEnvironment } from './rollouts.js';
 import type { ControllerParts } from './parts.js';
+import { widenPowerLoss } from './shared-power.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { selectNodesToStart } from './down-nodes.js';
 
@@ -279,10 +280,11 @@ export class Controller implements ControllerParts {
 
   /** Injects a fault. See `FaultManager.inject`. Throws ClusterError. */
   async inject(
-    spec: FaultSpec,
+    request: FaultSpec,
     forMs: number,
     options?: InjectionOptions,
   ): Promise<FaultRecord | OneShotResult> {
+    const spec = await widenPowerLoss(request, this.nodes);
     requireRelayedLinks(this.nodes.plan, spec);
     if (spec.kind === 'power-loss' && this.nodes.plan.runtime === 'docker') {
       // Check the mounts first, because the killed container must start once to drop its unsynced writes.

@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import { linkFaults, needsMachineControl } from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { composeScriptPath } from '../../model/plan/compose-plan.js';
+import { composeDiskMarker, composeLayerDir } from '../../model/plan/compose-plan.js';
 import { listFaultedPorts } from '../../model/plan/control-ports.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { slotOf } from '../../model/plan/node-slots.js';
@@ -23,6 +23,8 @@ import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
 
 const queryTimeoutMs = 5_000;
+/** Prints a line if the node has created its container, and could not move the container's layer to the disk. */
+const layerOffDiskScript = `[ -e ${composeDiskMarker} ] && [ ! -e ${composeLayerDir} ] && echo`;
 
 /**
  * Returns the facts about one node. The node is queried only if the fault might miss a program on it. Never
@@ -45,7 +47,7 @@ export async function collectNodeFacts(
   let programs: readonly UserProgram[] = [];
   let isOutdated = false;
   let wasDown = false;
-  let layerFile: string | undefined;
+  let isLayerOffDisk = (plan.compose?.layout ?? 0) < 3;
   const query = async (): Promise<void> => {
     isOutdated = resetsConnections && (await handle.machine?.isOutdated?.()) === true;
     if (!canMiss && !isOutdated) return;
@@ -58,10 +60,12 @@ export async function collectNodeFacts(
         ...new Set([...programs.map(({ name }) => name), ...listPendingServices(units)]),
       ].map((name) => ({ name }));
     if (state === 'paused' || handle.run === undefined) return;
+    if (usesDisks && node.compose !== undefined) {
+      isLayerOffDisk ||= (await handle.run(layerOffDiskScript)).stdout !== '';
+      return;
+    }
     const disks = usesDisks ? selectRules(plan.disk, node).map(({ path }) => path) : [];
     programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
-    if (usesDisks && node.compose !== undefined)
-      layerFile = (await handle.run(`${composeScriptPath} layer-file`)).stdout.trim() || undefined;
   };
   if (canMiss || resetsConnections) await waitAtMost(clock, queryTimeoutMs, query);
   // A `drop` fault also affects etcd's client ports if they are published, because their packets cannot be
@@ -85,9 +89,7 @@ export async function collectNodeFacts(
     programs,
     isOutdated,
     wasDown,
-    ...(node.compose && {
-      compose: { unit: node.compose.unit, sharedPaths: node.compose.sharedPaths ?? [], layerFile },
-    }),
+    ...(node.compose && { compose: { ...node.compose, isLayerOffDisk } }),
   };
 }
 

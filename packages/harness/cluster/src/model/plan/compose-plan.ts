@@ -3,6 +3,17 @@
 
 export type DependencyCondition = 'started' | 'healthy' | 'completed';
 
+/**
+ * Where a cluster has its data. A cluster keeps the layout of the release that created it.
+ *
+ * 1. Overlapping bind mounts are separate copies, and so is a volume that is only read or has two keys.
+ * 2. The bind mounts of one container overlap. Shared volumes and the containers' own layers are on no disk.
+ * 3. The bind mounts of all containers overlap, and follow edits on the host. Everything is on a disk.
+ */
+export type ComposeLayout = 1 | 2 | 3;
+
+export const currentComposeLayout = 3;
+
 /** The one container of a worker. */
 export type ComposeContainer = {
   readonly service: string;
@@ -28,8 +39,12 @@ export type ComposeContainer = {
   readonly diskPaths: Readonly<Record<string, string>>;
   /** Each path in the container at which a shared volume is mounted, with the volume's name. Absent if there is none. */
   readonly sharedVolumes?: Readonly<Record<string, string>>;
-  /** The paths of `sharedVolumes` that the container can write to. No fault reaches them. Absent if there is none. */
+  /** The paths of `sharedVolumes` that the container can write to. Absent if there is none. */
   readonly sharedPaths?: readonly string[];
+  /** Each path of `sharedVolumes` with its path on the node. Absent if there is none, and in older layouts. */
+  readonly sharedDiskPaths?: Readonly<Record<string, string>>;
+  /** The copies of bind mounts that follow edits on the host, as paths on the node. Absent if there is none. */
+  readonly copies?: readonly { readonly source: string; readonly path: string }[];
   /** The limit of locked memory that the node needs, or -1 for none. A node cannot raise its own limit. */
   readonly lockedBytesMax?: number;
   /** Changes whenever the container has to be created again. */
@@ -47,11 +62,7 @@ export type ComposePlan = {
   readonly files: readonly string[];
   /** See `ClusterSpec.composeRoot`. */
   readonly root?: string | undefined;
-  /**
-   * False if the cluster has its data where an older release put it. That release made a separate copy of
-   * overlapping bind mounts, and of a volume that is only read or has two keys.
-   */
-  readonly sharesMounts: boolean;
+  readonly layout: ComposeLayout;
   /** The differences from Compose that are usually harmless. */
   readonly warnings: readonly string[];
 };
@@ -64,7 +75,8 @@ export type ComposeProject = ComposePlan & {
 export const composeDiskPath = '/volumes';
 /** The node writes this file when it has created its container, and filled the volumes. */
 export const composeDiskMarker = `${composeDiskPath}/.filled`;
-export const defaultComposeDisk = `worker=${composeDiskPath}:2GiB`;
+/** Holds the container's own layer, if that is on the disk. */
+export const composeLayerDir = `${composeDiskPath}/.corral/layer`;
 /** A node has one mount in this directory for each of its shared volumes. */
 export const composeSharedDir = '/mnt/compose-shared';
 export const composeScriptPath = '/usr/lib/corral/compose';
@@ -72,6 +84,11 @@ export const composeScriptPath = '/usr/lib/corral/compose';
 export const composeSetupUnit = 'corral-compose.service';
 /** The name of the central node. A service may be called n1. */
 export const composeCentralName = 'corral-etcd';
+
+/** The disk is a sparse file, so its size costs nothing until the container writes. */
+export function getDefaultComposeDisk(layout: ComposeLayout = currentComposeLayout): string {
+  return `worker=${composeDiskPath}:${layout >= 3 ? 16 : 2}GiB`;
+}
 
 export function listSharedVolumes(container: ComposeContainer | undefined): readonly string[] {
   return [...new Set(Object.values(container?.sharedVolumes ?? {}))].sort();

@@ -4,7 +4,7 @@ import { shellQuote, ClusterError, uncheckedRemedy } from '@corral/kit';
 import type { BootCommand, Suggestion } from '@corral/kit';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
-import { defaultComposeDisk } from '../plan/compose-plan.js';
+import { getDefaultComposeDisk } from '../plan/compose-plan.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
 import { requestedSettings, toFlagEntries } from '../store-settings/requested-settings.js';
 import { requestedFailover } from '../store-settings/failover-setting.js';
@@ -145,7 +145,7 @@ function listComposeDefaults(options: RawOptions): RawOptions {
   const flags = ['runtime', 'central', 'workers', 'cloud-config', 'mount', 'load-image', 'publish'];
   return {
     ...Object.fromEntries(flags.map((flag) => [flag, options[flag]])),
-    disk: [defaultComposeDisk],
+    disk: [getDefaultComposeDisk()],
   };
 }
 

@@ -10,7 +10,6 @@ import {
 } from '@corral/check/faults';
 import type { Fault, FaultMiss, FaultReach, LinkFault } from '@corral/check/faults';
 import { formatList } from '../events/describe-fault.js';
-import { isWithin } from '../mounts/path-overlap.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import type { ComposeContainer } from '../plan/compose-plan.js';
 import { capabilitiesOf } from '../runtime/capabilities.js';
@@ -52,9 +51,13 @@ export type NodeFacts = {
   readonly isOutdated?: boolean;
   /** Whether the node was down before the fault. */
   readonly wasDown?: boolean;
-  /** Present on a node of a Compose service. `layerFile` is a file that its container has written outside its volumes. */
-  readonly compose?: Required<Pick<ComposeContainer, 'unit' | 'sharedPaths'>> & {
-    readonly layerFile: string | undefined;
+  /** Present on a node of a Compose service. */
+  readonly compose?: Pick<
+    ComposeContainer,
+    'unit' | 'diskPaths' | 'sharedPaths' | 'sharedDiskPaths'
+  > & {
+    /** Whether the files that the container writes outside its volumes are on no disk. */
+    readonly isLayerOffDisk: boolean;
   };
   /** The targeted unit. Present only for a fault on a single unit. */
   readonly unit?: UnitTarget | undefined;
@@ -122,7 +125,7 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
       return {
         reached: [...(spec.kind === 'disk' ? [] : [processes]), ...describeFiles(spec, nodes)],
         missed: nodes.flatMap((node) =>
-          isWrittenBack(spec, node) ? [toWriteBackMiss(node)] : findFileMisses(node, facts),
+          isWrittenBack(spec, node) ? [toWriteBackMiss(node)] : findFileMisses(spec, node, facts),
         ),
       };
     default:
@@ -259,8 +262,17 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
     ...(diskError === 'EIO' ? ['healing reboots the node'] : []),
   ];
   const suffix = notes.length === 0 ? '' : ` (${notes.join(', ')})`;
+  // Each file of a Compose container is on a disk, unless a miss says otherwise.
+  const containers = nodes.filter(
+    (node) =>
+      spec.kind === 'power-loss' &&
+      node.compose?.isLayerOffDisk === false &&
+      !isWrittenBack(spec, node),
+  );
   const formatDisks = (node: NodeFacts): string =>
-    isWrittenBack(spec, node) ? '' : formatList(node.coverage?.disks ?? []);
+    isWrittenBack(spec, node) || containers.includes(node)
+      ? ''
+      : formatList(node.coverage?.disks ?? []);
   const simulated = nodes.filter((node) => node.coverage?.store === 'simulated' && runsEtcd(node));
   const disks = [...new Set(nodes.map(formatDisks))]
     .filter((paths) => paths !== '')
@@ -268,6 +280,7 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
       const names = formatNames(nodes.filter((node) => formatDisks(node) === paths));
       return `any program's files on ${names}, but only in ${paths}${suffix}`;
     });
+  if (containers.length > 0) disks.unshift(`all files that ${formatNames(containers)} can write`);
   if (simulated.length > 0)
     return [...disks, `etcd's files on ${formatNames(simulated)} (simulated)`];
   return disks.length === 0 && spec.kind === 'disk' ? [`no files on ${formatNames(nodes)}`] : disks;
@@ -291,10 +304,10 @@ function toWriteBackMiss({ name }: NodeFacts): FaultMiss {
   };
 }
 
-function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly FaultMiss[] {
+function findFileMisses(spec: Fault, node: NodeFacts, facts: ReachFacts): readonly FaultMiss[] {
   const { programs, coverage, dataDir, slot } = node;
-  if (node.compose !== undefined)
-    return [...findComposeMisses(node), ...findSharedVolumeMisses(node)];
+  const { runtime } = facts;
+  if (node.compose !== undefined) return findComposeMisses(spec, node, facts);
   const cause = runtime === 'process' ? 'process-node' : 'outside-disk';
   const missFiles = (missed: readonly UserProgram[], reason: string, path = 'PATH') =>
     toMisses(node, missed, {
@@ -329,45 +342,43 @@ function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly Faul
   ];
 }
 
-export const noVolumeReason = 'it has no volume';
-
-function findComposeMisses(node: NodeFacts): readonly FaultMiss[] {
-  const containers = node.programs.filter(({ name }) => name.startsWith('container '));
+function findComposeMisses(
+  { kind }: Fault,
+  node: NodeFacts,
+  { name: cluster }: ReachFacts,
+): readonly FaultMiss[] {
+  const { unit = '', sharedPaths = [], sharedDiskPaths, isLayerOffDisk } = node.compose ?? {};
+  const miss = (isMissed: boolean, explanation: Explanation): readonly FaultMiss[] =>
+    toMisses(node, isMissed ? [{ name: unit }] : [], explanation);
   if (node.coverage?.disks.length === 0)
-    return toMisses(node, containers, {
+    return miss(true, {
       cause: 'outside-disk',
       prefix: 'the files of ',
       reason: 'the node has no disk',
       remedy: 'use an engine that is not rootless',
     });
-  const { sharedPaths = [], layerFile } = node.compose ?? {};
-  const file =
-    containers
-      .flatMap(({ fileOutsideDisks }) => fileOutsideDisks ?? [])
-      .find((path) => !sharedPaths.some((dir) => isWithin(path, dir))) ?? layerFile;
-  return toMisses(
-    node,
-    containers.filter(
-      ({ mountsNoDisk }) =>
-        file !== undefined || (mountsNoDisk === true && sharedPaths.length === 0),
-    ),
-    {
+  const remedy: Remedy = `corral up ${cluster} --recreate  # deletes the cluster's data`;
+  const prefix = `the files in ${formatList(sharedPaths)} of `;
+  return [
+    ...miss(sharedPaths.length > 0 && kind === 'disk', {
+      cause: 'shared-volume',
+      prefix,
+      reason: "a volume that several containers share is not on the node's own disk",
+      remedy: 'put the data to test in a volume that only this container uses',
+    }),
+    ...miss(sharedPaths.length > 0 && kind !== 'disk' && sharedDiskPaths === undefined, {
+      cause: 'shared-volume',
+      prefix,
+      reason: 'an older release created the cluster, and put its shared volumes on no disk',
+      remedy,
+    }),
+    ...miss(isLayerOffDisk === true, {
       cause: 'outside-disk',
-      prefix: 'some files of ',
-      reason: file === undefined ? noVolumeReason : `it has written ${file}, which is in no volume`,
-      remedy: `add the directory of its data to the service's volumes, as in volumes: [${file?.replace(/\/[^/]*$/, '') || '/data'}]`,
-    },
-  );
-}
-
-function findSharedVolumeMisses(node: NodeFacts): readonly FaultMiss[] {
-  if (node.compose === undefined || node.compose.sharedPaths.length === 0) return [];
-  return toMisses(node, [{ name: node.compose.unit }], {
-    cause: 'shared-volume',
-    prefix: `the files in ${formatList(node.compose.sharedPaths)} of `,
-    reason: "a volume that several containers share is on no node's disk",
-    remedy: 'put the data to test in a volume that only this container uses',
-  });
+      prefix: 'the files outside the volumes of ',
+      reason: "an older release created the cluster, or the node's Docker cannot use overlay2",
+      remedy,
+    }),
+  ];
 }
 
 type Explanation = {

@@ -6,7 +6,7 @@ import type { Fault, FaultMiss, FaultReach, LinkFault } from '@corral/check/faul
 import { listClientPeers } from '@corral/check/faults';
 import { formatList } from '../events/describe-fault.js';
 import { formatDiskRemedy } from './disk-remedy.js';
-import { containerNodesRemedy, decideReach, isWrittenBack, noVolumeReason } from './reach.js';
+import { containerNodesRemedy, decideReach, isWrittenBack } from './reach.js';
 import type { NodeFacts, ReachFacts } from './reach.js';
 
 type Refusal = { readonly reason: string; readonly remedies: readonly Remedy[] };
@@ -49,10 +49,10 @@ function findFileRefusal(
   { nodes, runtime }: ReachFacts,
   { missed }: FaultReach,
 ): Refusal | undefined {
-  if (nodes.some((node) => reachesData(spec, node))) return undefined;
+  if (nodes.some((node) => reachesData(spec, node, missed))) return undefined;
   if (spec.kind === 'power-loss') {
     // For a node without data, a power loss truly is no more than a kill.
-    const refusal = toRefusal(missed.filter(({ message }) => !message.endsWith(noVolumeReason)));
+    const refusal = toRefusal(missed);
     if (refusal === undefined || nodes.every(({ wasDown }) => wasDown === true)) return refusal;
     return {
       ...refusal,
@@ -68,17 +68,21 @@ function findFileRefusal(
 }
 
 /** Whether the fault reaches a member's files, or a disk on which a program of the node can keep files. */
-function reachesData(spec: Fault, node: NodeFacts): boolean {
+function reachesData(spec: Fault, node: NodeFacts, missed: readonly FaultMiss[]): boolean {
   const { coverage, isMember = false, programs } = node;
   if (isMember && coverage?.store === 'simulated') return true;
   if (coverage === undefined || coverage.disks.length === 0 || isWrittenBack(spec, node))
     return false;
-  // The unit of a Compose service only runs the service's container.
-  const users = programs.filter(({ name }) => name !== node.compose?.unit);
+  // A container whose only volumes are shared ones keeps its data there.
+  if (node.compose !== undefined)
+    return (
+      Object.keys(node.compose.diskPaths).length > 0 ||
+      !missed.some((miss) => miss.node === node.name && miss.cause === 'shared-volume')
+    );
   return (
     (isMember && coverage.store === 'disk') ||
-    users.length === 0 ||
-    users.some(({ mountsNoDisk }) => mountsNoDisk !== true)
+    programs.length === 0 ||
+    programs.some(({ mountsNoDisk }) => mountsNoDisk !== true)
   );
 }
 

@@ -69,6 +69,8 @@ export interface MachineFaultControl {
    * `NodeHandle.kill`.
    */
   cutPower?(): Promise<UnsyncedBytes>;
+  /** Returns those of the node's `paths` on shared disks below which a container has written. */
+  listWritten?(paths: readonly string[]): Promise<readonly string[]>;
   /** Returns why `corrupt` would fail for this glob, without disturbing the node. */
   findCorruptionObstacle?(files: string | undefined): Promise<CorruptionObstacle | undefined>;
   /**

@@ -10,7 +10,7 @@ type WithOptional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
 
 /** A plan from plan.json or from Docker's labels, which an earlier release may have written. */
 export type StoredPlan = WithOptional<Omit<ClusterPlan, 'compose'>, 'runtime' | 'meeting'> & {
-  readonly compose?: WithOptional<ComposePlan, 'sharesMounts'>;
+  readonly compose?: WithOptional<ComposePlan, 'layout'> & { readonly sharesMounts?: boolean };
 };
 
 /** Only adds fields, and never changes a stored value. */
@@ -19,7 +19,7 @@ export function migratePlan({ compose, ...stored }: StoredPlan): ClusterPlan {
   return {
     ...plan,
     meeting: plan.meeting ?? deriveBootstrap(plan),
-    ...(compose && { compose: { sharesMounts: false, ...compose } }),
+    ...(compose && { compose: { layout: compose.sharesMounts === true ? 2 : 1, ...compose } }),
   };
 }
 

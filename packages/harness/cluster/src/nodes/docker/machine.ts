@@ -34,7 +34,13 @@ import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 export type ContainerMachineOptions = MachineOptions & {
   readonly disks: Pick<
     NodeDisks,
-    'paths' | 'apply' | 'refill' | 'canLimit' | 'needsReboot' | 'findCorruptionObstacle'
+    | 'paths'
+    | 'apply'
+    | 'refill'
+    | 'canLimit'
+    | 'needsReboot'
+    | 'findCorruptionObstacle'
+    | 'listWritten'
   >;
   readonly getNode: () => NodePlan;
   /** Kills the node and discards the unsynced data on its disks. Returns undefined if no disk was mounted. */
@@ -123,6 +129,10 @@ export class ContainerMachine extends Machine {
 
   findCorruptionObstacle(files: string | undefined): Promise<CorruptionObstacle | undefined> {
     return this.#options.disks.findCorruptionObstacle(files);
+  }
+
+  listWritten(paths: readonly string[]): Promise<readonly string[]> {
+    return this.#options.disks.listWritten(paths);
   }
 
   async corrupt(request: CorruptionRequest): Promise<DamagedFile | CorruptionObstacle> {

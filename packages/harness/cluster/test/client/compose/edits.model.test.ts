@@ -35,7 +35,6 @@ const containerAspects = [
   'tmpfs',
   'volume',
   'inlineConfig',
-  'mountedFile',
 ] as const;
 /** A change to one of these concerns only the node. */
 const nodeAspects = ['restart', 'alias'] as const;
@@ -46,7 +45,7 @@ const seeds = Array.from({ length: Number(process.env['CORRAL_SEEDS'] ?? 3) }, (
 
 function toService(name: ServiceName, settings: Settings, dir: string): Service {
   const file = join(dir, `${name}.conf`);
-  writeFileSync(file, `level ${settings.mountedFile}`);
+  writeFileSync(file, `level ${settings.argument}`);
   return {
     image: `db:${settings.tag}`,
     scale: nodesByService[name].length,
@@ -100,7 +99,7 @@ function translate(project: Project, dir: string): ClusterSpec {
     workers: workers.length,
     ignoreUnknown: false,
     compose,
-    composeProject: { files: [compose], sharesMounts: true, workers, warnings },
+    composeProject: { files: [compose], layout: 3, workers, warnings },
     cloudConfigs,
     mount,
     loadImage,
@@ -174,23 +173,19 @@ it.for(seeds)('groups the containers that have the same layers and program (seed
   );
 });
 
-it.for(seeds)(
-  "keeps a volume's data, and copies a mounted file after an edit (seed %i)",
-  (seed) => {
-    expectOneToOne(
-      listContainers(seed).flatMap(({ node, container: { diskPaths }, settings }) =>
-        [
-          ['/kept', ''],
-          [`/data${settings.volume}`, ''],
-          ['/etc/db.conf', settings.mountedFile],
-        ].map(
-          ([target, content]) =>
-            [`${node} ${target} ${content}`, `${node} ${diskPaths[target!]}`] as const,
-        ),
+it.for(seeds)('keeps the data of volumes and bind mounts (seed %i)', (seed) => {
+  expectOneToOne(
+    listContainers(seed).flatMap(({ node, container: { diskPaths, sharedDiskPaths }, settings }) =>
+      ['/kept', `/data${settings.volume}`, '/etc/db.conf'].map(
+        (target) =>
+          [
+            `${node} ${target}`,
+            `${node} ${diskPaths[target] ?? sharedDiskPaths![target]}`,
+          ] as const,
       ),
-    );
-  },
-);
+    ),
+  );
+});
 
 it.for(seeds)('reports and applies each edit, for only the edited nodes (seed %i)', (seed) => {
   const dir = createTempDir();

@@ -70,20 +70,20 @@ it('replaces a port that needs root, with a warning', async () => {
 });
 
 it.each([
-  ['x', undefined, false, false],
-  ['x', false, false, false],
-  ['x', true, false, true],
-  ['x', false, true, true],
-  ['other', false, false, true],
+  ['x', undefined, false, 1, '2GiB'],
+  ['x', false, false, 1, '2GiB'],
+  ['x', true, false, 2, '2GiB'],
+  ['x', false, true, 3, '16GiB'],
+  ['other', false, false, 3, '16GiB'],
 ])(
-  'beside the cluster %s with sharesMounts=%s and recreate=%s shares mounts: %s',
-  async (name, sharesMounts, recreate, expected) => {
+  'beside the cluster %s with sharesMounts=%s and recreate=%s has the layout %s and disks of %s',
+  async (name, sharesMounts, recreate, layout, size) => {
     const volumes = [{ type: 'volume', source: 'data', target: '/data', read_only: true }];
     const stored = { [name]: { compose: { files: [], warnings: [], sharesMounts } } };
 
     const spec = await load({ services: { db: { volumes, scale: 2 } } }, stored, { recreate });
 
-    expect(spec.composeProject?.sharesMounts).toBe(expected);
+    expect(spec).toMatchObject({ composeProject: { layout }, disk: [`worker=/volumes:${size}`] });
   },
 );
 

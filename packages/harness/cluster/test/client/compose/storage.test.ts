@@ -34,12 +34,20 @@ function translate(services: Required<ComposeConfig>['services'], stored?: Compo
   return { ...rest, containers: workers.map(({ container }) => container) };
 }
 
+function createSite(): string {
+  const dir = realpathSync(createTempDir());
+  mkdirSync(join(dir, 'site/public'), { recursive: true });
+  writeFileSync(join(dir, 'site/conf'), '');
+  symlinkSync('site/public', join(dir, 'link'));
+  return dir;
+}
+
 describe('a named volume', () => {
   it.each([
     ['two services', { a: mount(['one:/x']), b: mount(['one:/x']) }],
     ['two replicas', { a: { ...mount(['one:/x']), scale: 2 } }],
     ['two keys with the same name', { a: mount(['two:/x']), b: mount(['one:/x']) }],
-  ])('is shared by %s, and is on no disk', (_, services) => {
+  ])('is shared by %s, and is not on their own disks', (_, services) => {
     const { containers } = translate(services);
 
     const expected = [{ '/x': 'one' }, ['/x'], {}];
@@ -69,15 +77,13 @@ describe('a named volume', () => {
 });
 
 describe('bind mounts with overlapping sources', () => {
-  function createSite(): string {
-    const dir = realpathSync(createTempDir());
-    mkdirSync(join(dir, 'site/public'), { recursive: true });
-    writeFileSync(join(dir, 'site/conf'), '');
-    symlinkSync('site/public', join(dir, 'link'));
-    return dir;
-  }
   const plan = (texts: readonly string[]) =>
-    planStorage({ name: 'app' }, mount(texts, createSite()), { name: '', config: {}, layers: [] });
+    planStorage(
+      { name: 'app' },
+      mount(texts, createSite()),
+      { name: '', config: {}, layers: [] },
+      3,
+    );
 
   it.each([
     [['site:/a', 'site/public:/b:ro'], { '/a': '/volumes/_a', '/b': '/volumes/_a/public' }],
@@ -87,6 +93,7 @@ describe('bind mounts with overlapping sources', () => {
       ['site:/a:ro', 'site/public:/b'],
       { '/a': '/mnt/compose/_a', '/a/public': '/volumes/_b', '/b': '/volumes/_b' },
     ],
+    [['site:/a:ro', 'site/new:/b'], { '/a': '/volumes/_a', '/b': '/volumes/_a/new' }],
     [
       ['site:/a', 'site/public:/a/public:ro'],
       { '/a': '/volumes/_a', '/a/public': '/mnt/compose/_a_public' },
@@ -132,37 +139,65 @@ describe('bind mounts with overlapping sources', () => {
 
     expect(entries.map(({ target }) => target)).toEqual(['/a', '/b']);
   });
+});
+
+describe('the bind mounts of several containers', () => {
+  /** Returns what each container has at its shared paths, relative to the one shared copy. */
+  function listShared(...mounts: readonly (readonly string[])[]) {
+    const dir = createSite();
+    const { containers, mount: rules } = translate(
+      Object.fromEntries(mounts.map((texts, i) => [`s${i}`, mount(texts, dir)])),
+    );
+    const volumes = containers.flatMap(({ sharedVolumes = {} }) => Object.values(sharedVolumes));
+    expect(new Set(volumes).size).toBeLessThan(2);
+    // Whichever node is created first makes the copy.
+    for (const [i, { copies = [] }] of containers.entries())
+      for (const { source } of copies)
+        expect(
+          rules.filter((rule) => rule.startsWith(`w${i + 1}=`) && rule.endsWith(source)),
+        ).toHaveLength(1);
+    return containers.map(({ sharedDiskPaths = {} }) =>
+      Object.entries(sharedDiskPaths).map(
+        ([target, path]) => `${target}=${path.split('/data')[1]}`,
+      ),
+    );
+  }
 
   it.each([
-    [['site:/a:ro', 'site/new:/b'], 'bind /b: its files do not appear at /a/new'],
-    [['site:/a', 'site/conf:/b:ro'], 'site/conf needs "corral reset"'],
-    [['site:/a', 'site/public:/b:ro'], 'site/public needs "corral reset"'],
-  ])('%j cause a warning', (texts, text) => {
-    const { warnings } = listFindings({ name: 'app', services: { a: mount(texts, createSite()) } });
-
-    expect(warnings.join()).toContain(text);
+    ['the same directory', ['site:/a'], ['site:/b:ro'], [['/a='], ['/b=']]],
+    ['a missing directory', ['new:/a'], ['new:/b:ro'], [['/a='], ['/b=']]],
+    ['an inner directory', ['site:/a'], ['link:/b:ro'], [['/a='], ['/b=/public']]],
+    ['an outer directory', ['site/public:/a'], ['site:/b:ro'], [['/a='], ['/b/public=']]],
+    [
+      'an outer directory of a missing one',
+      ['site/new:/a'],
+      ['site:/b:ro'],
+      [['/a=/new'], ['/b=']],
+    ],
+    ['nothing that is only read', ['site:/a:ro'], ['site:/b:ro'], [[], []]],
+    ['nothing of separate directories', ['site/public:/a'], ['site/conf:/b'], [[], []]],
+    ['no hidden directory', ['site:/a', 'link:/a/public:ro'], ['link:/b:ro'], [[], []]],
+  ])('share %s', (_, first, second, expected) => {
+    expect(listShared(first, second)).toEqual(expected);
   });
 
-  it('cause no warning about a joined copy in a cluster of an older release', () => {
-    const services = { a: mount(['site:/a', 'site/public:/b'], createSite()) };
-    const stored = { files: [], sharesMounts: false, warnings: [] };
+  it('are shared by replicas, but not with a service that has none', () => {
+    const a = mount(['site:/a'], createSite());
 
-    expect(listFindings({ name: 'app', services }).warnings.join()).toContain("in the node's copy");
-    expect(listFindings({ name: 'app', services }, stored).warnings.join()).not.toContain(
-      "in the node's copy",
-    );
+    expect(translate({ a: { ...a, scale: 2 } }).containers[0]?.sharedPaths).toEqual(['/a']);
+    expect(translate({ a, off: { ...a, scale: 0 } }).containers[0]?.sharedPaths).toBeUndefined();
   });
 });
 
 describe('a cluster of an older release', () => {
-  const stored = { files: [], sharesMounts: false, warnings: [] };
+  const stored = { files: [], layout: 1, warnings: [] } as const;
 
   it('keeps its separate copies, with a warning', () => {
     const a = mount(['one:/x', 'nowhere:/y:ro']);
     const b = mount(['two:/x', 'nowhere:/y:ro']);
     const c = mount(['site:/a', 'site/public:/b'], '/nowhere');
 
-    const { containers, warnings, sharesMounts } = translate({ a, b, c }, stored);
+    const { containers, warnings, layout } = translate({ a, b, c }, stored);
 
     expect(containers.map(({ diskPaths }) => Object.values(diskPaths))).toEqual([
       ['/volumes/one', '/volumes/nowhere'],
@@ -170,13 +205,28 @@ describe('a cluster of an older release', () => {
       ['/volumes/_a', '/volumes/_b'],
     ]);
     expect(warnings).toEqual([expect.stringMatching(/^a, b, c: .*--recreate/)]);
-    expect(sharesMounts).toBe(false);
+    expect(layout).toBe(1);
   });
 
-  it('becomes a current one if that moves no data', () => {
+  it('gets the second layout if that moves no data', () => {
     expect(translate({ a: mount(['one:/x']) }, stored)).toMatchObject({
-      sharesMounts: true,
+      layout: 2,
       warnings: [],
     });
+  });
+
+  it('keeps a copy of a bind mount for each container, with a warning', () => {
+    const a = { ...mount(['site:/a'], createSite()), scale: 2 };
+    const second = { ...stored, layout: 2 } as const;
+
+    const { containers } = translate({ a }, second);
+
+    expect(containers.map(({ diskPaths, copies }) => [diskPaths['/a'], copies])).toEqual([
+      ['/volumes/_a', undefined],
+      ['/volumes/_a', undefined],
+    ]);
+    expect(listFindings({ name: 'app', services: { a } }, second).warnings.join()).toContain(
+      '--recreate',
+    );
   });
 });

@@ -20,6 +20,7 @@ import {
 } from '../../../src/client/services/compose-targets.js';
 import { parseClusterFile } from '../../../src/model/cluster-file/parse.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
+import type { ComposeLayout } from '../../../src/model/plan/compose-plan.js';
 import { listDifferences } from '../../../src/model/planner/differences.js';
 import { withCloudConfigs } from '../../../src/model/planner/reload.js';
 import { testPlan } from '../../support/plan.js';
@@ -36,15 +37,20 @@ const toImage = (name = 'db') => ({ name, tag: name, config, layers: [name] });
 const data = { type: 'volume', source: 'data', target: '/data' };
 const bind = (source: string) => ({ type: 'bind', source, target: '/x', bind: {} });
 
-function toSpec(services: Services, file = '/app/compose.yaml'): ClusterSpec {
+function toSpec(
+  services: Services,
+  file = '/app/compose.yaml',
+  layout: ComposeLayout = 3,
+): ClusterSpec {
   const images = new Map(
     Object.entries(services).map(([name, { image }]) => [name, toImage(image)]),
   );
   const { workers, warnings, ports, ...fields } = translateProject(
     { name: 'app', services },
     images,
+    { files: [file], layout, warnings: [] },
   );
-  const composeProject = { files: [file], sharesMounts: true, workers, warnings };
+  const composeProject = { files: [file], layout, workers, warnings };
   return {
     name: 'x',
     runtime: 'docker',
@@ -113,17 +119,19 @@ describe('the translation', () => {
   it("puts no volume at an image's VOLUME that is a tmpfs", () => {
     const image = { ...toImage(), config: { Volumes: { '/a': {}, '/b/': {} } } };
 
-    const { entries } = planStorage({ name: 'app' }, { tmpfs: ['/a:size=1m'] }, image);
+    const { entries } = planStorage({ name: 'app' }, { tmpfs: ['/a:size=1m'] }, image, 3);
 
     expect(entries.map(({ target }) => target)).toEqual(['/b']);
   });
 
-  it('makes one copy of a file that is mounted twice, and another after an edit', () => {
+  it('makes one copy of a file that is mounted twice, and in an older layout another after an edit', () => {
     const file = join(createTempDir(), 'db.conf');
     const volumes = [bind(file), { ...bind(file), target: '/y', read_only: true }];
     const listCopies = (text: string): readonly string[] => {
       writeFileSync(file, text);
-      return planStorage({ name: 'app' }, { volumes }, toImage()).entries.map(({ path }) => path);
+      return planStorage({ name: 'app' }, { volumes }, toImage(), 2).entries.map(
+        ({ path }) => path,
+      );
     };
 
     const [first, second] = listCopies('old');
@@ -210,19 +218,27 @@ it('finds no edit in a cluster whose release did not store the networks', () => 
   expect(listDifferences(spec, JSON.parse(text) as ClusterPlan)).toEqual([]);
 });
 
-it('keeps the version of a container, so that an update of Corral does not replace it', () => {
-  const db = {
-    init: true,
-    user: 'db',
-    command: ['serve'],
-    mem_limit: '1024',
-    cap_add: ['IPC_LOCK'],
-    volumes: [data, bind('/nowhere'), { type: 'tmpfs', target: '/tmp' }],
-    configs: [{ source: 'inline' }],
-  };
+it.each([
+  [2, '9c85122a024ad217'],
+  [3, '68daf7543df81b4f'],
+] as const)(
+  'keeps the version of a container in layout %i, so that an update of Corral does not replace it',
+  (layout, version) => {
+    const db = {
+      init: true,
+      user: 'db',
+      command: ['serve'],
+      mem_limit: '1024',
+      cap_add: ['IPC_LOCK'],
+      volumes: [data, bind('/nowhere'), { type: 'tmpfs', target: '/tmp' }],
+      configs: [{ source: 'inline' }],
+    };
 
-  expect(toSpec({ db }).composeProject?.workers[0]?.container.version).toBe('9c85122a024ad217');
-});
+    expect(toSpec({ db }, undefined, layout).composeProject?.workers[0]?.container.version).toBe(
+      version,
+    );
+  },
+);
 
 it('needs new nodes once a volume is shared', () => {
   const db = { volumes: [data] };
@@ -285,32 +301,17 @@ describe('the findings', () => {
   const port = (published: string, protocol = 'tcp') => ({
     ports: [{ target: 8, published, protocol }],
   });
-  const mounts = (source: string, isReadOnly = false) => ({
-    volumes: [{ ...bind(source), read_only: isReadOnly }],
-  });
-  const afterJob = {
-    ...mounts('/nowhere'),
-    depends_on: { a: { condition: 'service_completed_successfully' } },
-  };
 
   it.each<[Service, Service, string]>([
     [port('80'), port('80'), 'error'],
     [port('80'), port('80', 'udp'), ''],
     [port('80'), { ...port('80'), scale: 0 }, ''],
     [port('80-82'), { ...port('80-82'), scale: 2 }, ''],
-    [mounts('/nowhere'), mounts('/nowhere/a', true), 'unshared'],
-    [{ ...mounts('/nowhere'), scale: 2 }, {}, 'unshared'],
-    [mounts('/nowhere/a'), mounts('/nowhere/ab'), ''],
-    [mounts('/nowhere', true), mounts('/nowhere', true), ''],
-    [mounts('/nowhere', true), afterJob, 'unshared'],
   ])('for %j beside %j are "%s"', (a, b, expected) => {
-    const { errors, warnings } = find({ a, b });
-
-    const isUnshared = warnings.join().includes('use a named volume');
-    expect(errors.length > 0 ? 'error' : isUnshared ? 'unshared' : '').toBe(expected);
+    expect(find({ a, b }).errors.length > 0 ? 'error' : '').toBe(expected);
   });
 
-  it('reject a directory that a job fills for a service', () => {
+  it('accept a missing directory that a job fills for a service', () => {
     const job = { volumes: [bind('/nowhere/certificates')] };
 
     const { errors } = find({
@@ -318,7 +319,7 @@ describe('the findings', () => {
       db: { ...job, depends_on: { job: { condition: 'service_completed_successfully' } } },
     });
 
-    expect(errors).toEqual([expect.stringContaining('db: bind /x: it would lack what job writes')]);
+    expect(errors).toEqual([]);
   });
 
   it('only warn of differences that are usually harmless', () => {
@@ -331,7 +332,7 @@ describe('the findings', () => {
 
     expect(errors).toEqual([]);
     expect(warnings.join('\n')).toMatch(
-      /^a: logging.*\na, b: networks.*\na, b: bind .*copy of \/.*compose,.*use a named volume.*\nb: port 53.*$/,
+      /^a: logging.*\na, b: networks.*\na, b: bind .*copy of \/.*compose,.*\nb: port 53.*$/,
     );
   });
 });

@@ -15,12 +15,11 @@ const power: Fault = { kind: 'power-loss', node: 'w1' };
 const withDisk: Setup = { coverage: { disks: ['/data'], store: 'none' } };
 const old: Setup = { isOutdated: true, programs: [{ name: 'db', isNonRootContainer: true }] };
 
-function withoutVolume(sharedPaths: readonly string[], layerFile?: string): Setup {
-  return {
-    ...withDisk,
-    programs: [{ name: 'db.service' }, { name: 'container db', mountsNoDisk: true }],
-    compose: { unit: 'db.service', sharedPaths, layerFile },
-  };
+const sharing = { sharedPaths: ['/data'], sharedDiskPaths: { '/data': '/mnt/data' } };
+
+function withContainer(facts: Partial<NodeFacts['compose']>): Setup {
+  const compose = { unit: 'db.service', diskPaths: {}, isLayerOffDisk: false, ...facts };
+  return { ...withDisk, compose };
 }
 
 function decide(spec: Fault, { runtime, ...facts }: Setup): string | undefined {
@@ -43,11 +42,11 @@ it.each<[Fault, Setup, RegExp]>([
   [clientCut, { lacksClientProxy: true, publishedPorts: [80] }, /nothing.*add --published/],
   [full, {}, /app.service on w1.*--disk w1=PATH/],
   [full, { programs: [], lacksClientProxy: true }, /no files.*--disk w1=PATH/],
-  [full, withoutVolume([]), /no volume/],
+  [full, withContainer(sharing), /several containers share/],
   [power, { runtime: 'process' }, /--runtime docker --disk w1=PATH.*"kill"/],
   [power, { ...withDisk, wasDown: true, programs: [] }, /already down/],
-  [power, withoutVolume(['/data']), /several containers share/],
-  [power, withoutVolume([], '/db/log'), /volumes: \[\/db\]/],
+  [power, withContainer({ sharedPaths: ['/data'] }), /older release.*--recreate/],
+  [power, { ...withContainer({}), coverage: { disks: [], store: 'none' } }, /not rootless/],
 ])('rejects %j with %j', (spec, setup, pattern) => {
   expect(decide(spec, setup)).toMatch(pattern);
 });
@@ -64,7 +63,9 @@ it.each<[Fault, Setup]>([
   [full, withDisk],
   [power, { isMember: true, wasDown: true, programs: [] }],
   [power, { programs: [], lacksClientProxy: true }],
-  [power, withoutVolume([])],
+  [full, withContainer({})],
+  [power, withContainer({})],
+  [power, withContainer(sharing)],
 ])('accepts %j with %j', (spec, setup) => {
   expect(decide(spec, setup)).toBeUndefined();
 });

@@ -64,7 +64,7 @@ it.each(archives)(
 it('keeps the separate mounts of a Compose cluster of 1746ee59', () => {
   const plans = readPlans('1746ee59.tar.gz').map(migratePlan);
 
-  expect(plans).toMatchObject([{ compose: { sharesMounts: false } }]);
+  expect(plans).toMatchObject([{ compose: { layout: 1 } }]);
 });
 
 describe('a plan of the first release', () => {

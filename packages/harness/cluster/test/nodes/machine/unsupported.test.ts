@@ -24,6 +24,7 @@ function findReason(
       canLimit: () => expect.unreachable(),
       findCorruptionObstacle: () => expect.unreachable(),
       needsReboot: () => expect.unreachable(),
+      listWritten: () => expect.unreachable(),
     },
     getNode: () => expect.unreachable(),
     corrupt: () => expect.unreachable(),

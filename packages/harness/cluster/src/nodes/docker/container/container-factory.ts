@@ -23,7 +23,7 @@ import { nodeContainerOptions } from './node-container.js';
 import type { NodeContainerSpec } from './node-container.js';
 import { nodeFiles, unitFiles } from './node-files.js';
 import type { DockerNodeOptions } from './node-options.js';
-import { listNodeVolumes } from './node-volumes.js';
+import { listNodeVolumes, renderDiskLists } from './node-volumes.js';
 import { adaptForPodman } from './podman.js';
 import { toNodeError, removeContainer } from '../engine/removal.js';
 import type { ArchiveFile } from '../archive/tar.js';
@@ -152,11 +152,7 @@ export class NodeContainerFactory {
       caCert: await getCaCert(),
       publicKey: await publicKey(),
     });
-    const disks = selectRules(plan.disk, node).map(({ bytes, path }) => `${bytes} ${path}\n`);
-    const machineTexts = {
-      ...this.#options.machineFiles(),
-      ...(disks.length > 0 && { disks: disks.join('') }),
-    };
+    const machineTexts = { ...this.#options.machineFiles(), ...renderDiskLists(plan, node) };
     const machineFiles = Object.entries(machineTexts).map(([name, text]) => ({
       path: `${machineDir}/${name}`,
       text,

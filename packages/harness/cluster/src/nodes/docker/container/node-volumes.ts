@@ -4,7 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { composeSharedDir, listSharedVolumes } from '../../../model/plan/compose-plan.js';
+import { listSharedDisks } from '../../../model/plan/compose-data.js';
+import {
+  composeDiskPath,
+  composeSharedDir,
+  listSharedVolumes,
+} from '../../../model/plan/compose-plan.js';
 import { selectRules } from '../../../model/plan/node-rules.js';
 import { isCentral } from '../../../model/status/status.js';
 import { currentDataDirs } from '../../../model/store-settings/observed-store.js';
@@ -29,6 +34,8 @@ type NodeRef = { readonly key: ClusterKey; readonly plan: ClusterPlan; readonly 
  * of a power loss needs hard links into it.
  */
 const stateDir = '/var/lib';
+/** Has a volume for each shared disk of the node, with that disk's backing file. */
+const sharedFilesDir = '/usr/lib/corral/shared-files';
 export const discoveryDataDir = '/var/lib/discovery';
 
 export function listNodeVolumes({ key, plan, node }: NodeRef): readonly NodeVolume[] {
@@ -36,16 +43,41 @@ export function listNodeVolumes({ key, plan, node }: NodeRef): readonly NodeVolu
     name: resourceName(key, `${node.name}-${suffix}`),
     path,
   });
+  const hasDisks = listDiskPaths(plan, node).length > 0;
+  const sharedDir = listSharedDisks(plan, node).length > 0 ? sharedFilesDir : composeSharedDir;
   return [
     ...(plan.hasStateVolumes === true ? [toVolume('state', stateDir)] : []),
     toVolume('docker', '/var/lib/docker'),
-    ...(listDiskPaths(plan, node).length > 0 ? [toVolume('disks', diskFilesDir)] : []),
+    ...(hasDisks ? [toVolume('disks', diskFilesDir)] : []),
+    // A rootless engine has no disks, and a sidecar must still reach the copies of bind mounts.
+    ...(!hasDisks && node.compose !== undefined && (plan.compose?.layout ?? 0) >= 3
+      ? [toVolume('volumes', composeDiskPath)]
+      : []),
     ...listSharedVolumes(node.compose).map((name): NodeVolume => ({
       name: resourceName(key, `${name}-shared`),
-      path: `${composeSharedDir}/${name}`,
+      path: `${sharedDir}/${name}`,
       isShared: true,
     })),
   ];
+}
+
+/** Returns the lists from which `disks` in docker/node reads the node's disks, by their file names. */
+export function renderDiskLists(
+  plan: ClusterPlan,
+  node: NodePlan,
+): Readonly<Record<string, string>> {
+  const lists = {
+    disks: selectRules(plan.disk, node),
+    'shared-disks': listSharedDisks(plan, node),
+  };
+  return Object.fromEntries(
+    Object.entries(lists)
+      .filter(([, disks]) => disks.length > 0)
+      .map(([name, disks]) => [
+        name,
+        disks.map(({ bytes, path }) => `${bytes} ${path}\n`).join(''),
+      ]),
+  );
 }
 
 /** Returns the volume for the tokens of the discovery service, if the cluster has one. */

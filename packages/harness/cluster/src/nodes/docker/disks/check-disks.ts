@@ -14,7 +14,7 @@ type DiskHost = {
  * provide disks.
  */
 export function checkDisks(
-  plan: Pick<ClusterPlan, 'disk' | 'nodes' | 'isEngineRootless'>,
+  plan: Pick<ClusterPlan, 'compose' | 'disk' | 'nodes' | 'isEngineRootless'>,
   { kernelVersion = '', freeBytes = Infinity }: DiskHost,
 ): readonly PlanWarning[] {
   if (plan.disk === undefined) return [];
@@ -32,6 +32,8 @@ export function checkDisks(
       remedies: ['use a newer kernel, or omit --disk'],
     });
   }
+  // The disks of a Compose project are large only so that no container runs out of room.
+  if (plan.compose !== undefined) return [];
   const disks = plan.nodes.flatMap((node) => selectRules(plan.disk, node));
   return [...plan.disk.flatMap(checkPathForSize), ...checkFreeSpace(disks, freeBytes)];
 }

@@ -136,6 +136,11 @@ export class NodeDisks {
     });
   }
 
+  /** Returns those of `paths`, which are on shared disks, below which a container has written. */
+  async listWritten(paths: readonly string[]): Promise<readonly string[]> {
+    return (await this.#changes.run(() => this.#run('written', paths))).split('\n');
+  }
+
   /** Damages a file after the node's programs have died, and before `kill` unmounts the disks. */
   corrupt(
     { files = allFiles, mode, seed }: CorruptionRequest,
@@ -207,9 +212,10 @@ export class NodeDisks {
     try {
       return await runDiskTool(engine, key, info, command, operands);
     } catch (error) {
-      // Lift the disk's speed limit after a failure, unless the command was `match`. That command only searches
-      // for files, so its failure must not end a fault that slows the disk.
-      if (this.#mayBeLimited && command !== 'match') await this.#liftLimit();
+      // Lift the disk's speed limit after a failure, unless the command only searches
+      // for files. Such a failure must not end a fault that slows the disk.
+      if (this.#mayBeLimited && command !== 'match' && command !== 'written')
+        await this.#liftLimit();
       // The tool may have failed because the node was killed from outside. Docker can report an exit late, so
       // wait briefly for it.
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
@@ -238,12 +244,15 @@ function parseObstacle(output: string): CorruptionObstacle {
   throw new Error(`unexpected output of the disk tool: ${output}`);
 }
 
-/** Parses the output of `disks power-off`, which is empty in the images of older releases. */
+/**
+ * Parses the output of `disks power-off`, which is empty in the images of older releases. It also lists the shared
+ * disks whose last user the node was.
+ */
 function parseUnsyncedBytes(output: string, paths: readonly string[]): UnsyncedBytes {
   const lines = [...output.matchAll(/^([^\t\n]+)\t(.*)$/gm)];
-  const amounts = new Map(lines.map(([, amount, path]) => [path, amount]));
+  const amounts = new Map(lines.map(([, amount, path = '']) => [path, amount]));
   return new Map(
-    paths.map((path) => {
+    [...new Set([...paths, ...amounts.keys()])].map((path) => {
       const amount = amounts.get(path) ?? outdatedImageReason;
       return [path, /^\d+$/.test(amount) ? observed(Number(amount)) : notObserved(amount)];
     }),

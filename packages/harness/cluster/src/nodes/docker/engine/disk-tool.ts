@@ -19,7 +19,7 @@ export const diskFilesDir = '/usr/lib/corral/disk-files';
  */
 export const loopDeviceRules = ['b 7:* rwm', 'c 10:237 rwm'];
 
-export type DiskCommand = 'apply' | 'lift' | 'power-off' | 'match' | 'corrupt';
+export type DiskCommand = 'apply' | 'lift' | 'power-off' | 'match' | 'corrupt' | 'written';
 
 const timeoutMs = 45_000;
 /**
@@ -42,9 +42,9 @@ export async function runDiskTool(
 ): Promise<string> {
   if (!node.State.Running || node.State.Restarting) return '';
   const args = ['/usr/lib/corral/disks', command, ...operands];
-  // Only `apply` and `match` use the `leaf` wrapper. The other commands may run while PID 1 is stopped, and
+  // Only `apply` and the queries use the `leaf` wrapper. The other commands may run while PID 1 is stopped, and
   // the wrapper would then wait for PID 1.
-  const wrapper = command === 'apply' || command === 'match' ? ['/usr/lib/corral/leaf'] : [];
+  const wrapper = ['apply', 'match', 'written'].includes(command) ? ['/usr/lib/corral/leaf'] : [];
   const silence = command === 'power-off' ? silenceWrapper : [];
   const { code, stdout, stderr } = await runOnNode(
     engine,
@@ -109,6 +109,7 @@ export async function runInSidecar(
   node: Pick<Docker.ContainerInspectInfo, 'Image' | 'HostConfig'>,
   args: readonly string[],
   config: Docker.HostConfig & { readonly CgroupnsMode?: string },
+  limitMs = timeoutMs,
 ): Promise<ExecResult> {
   // The engine's default seccomp profile may deny cachestat(2), so the sidecar gets the profile of its node.
   const nodeOptions = (node.HostConfig.SecurityOpt as readonly string[] | null | undefined) ?? [];
@@ -120,7 +121,7 @@ export async function runInSidecar(
     HostConfig: {
       ...config,
       NetworkMode: 'none',
-      CapAdd: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
+      CapAdd: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT', 'MKNOD'],
       SecurityOpt: ['apparmor=unconfined', 'label=disable', ...seccomp],
       Init: false,
     },
@@ -131,7 +132,7 @@ export async function runInSidecar(
     engine.docker.modem.demuxStream(stream, output.stream, output.stream);
     const closed = new Promise((resolve) => stream.once('close', resolve).on('error', resolve));
     await sidecar.start();
-    const abortSignal = AbortSignal.timeout(timeoutMs);
+    const abortSignal = AbortSignal.timeout(limitMs);
     const exit = (await sidecar.wait({ abortSignal })) as { readonly StatusCode: number };
     await closed;
     return { code: exit.StatusCode, stdout: output.text(), stderr: '' };
