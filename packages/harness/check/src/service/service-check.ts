@@ -148,6 +148,7 @@ async function startWorkload(
   const signal = AbortSignal.any([outerSignal, givenUp.signal]);
   const rejectStart = async (error: unknown): Promise<never> => {
     signal.throwIfAborted();
+    await service.requireRoom?.();
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
     // A timeout before the first fault is a mistake in the setup, and not a verdict on the service.
     throw source.explainStartTimeout(error, await service.findUnitFailure().catch(() => undefined));
@@ -219,6 +220,8 @@ async function finishRun(
     runError,
     isProbed ? evaluateProbes : undefined,
   );
+  if (!signal.aborted && (runError !== undefined || evaluation.anomalies.length > 0))
+    await service.requireRoom?.();
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
   if (evaluation.result.verdict === 'violation')
     readStep?.finish(`${readText} · found an anomaly`, 'failed');

@@ -115,6 +115,14 @@ it('does not blame the service if the client can only read an empty set', async 
   await expect(run).rejects.toThrow(/^cannot start the check: .*typo/);
 });
 
+it("does not blame the service for lost writes if Corral's disk is full", async () => {
+  const overrides = { requireRoom: () => Promise.reject(new Error('the disk is full')) };
+  const intercept = (op: string) => (op === 'add' ? ({ type: 'ok' } as const) : undefined);
+
+  await expect(check({ intercept }, replay(), overrides)).rejects.toThrow('the disk is full');
+  expect((await check({}, replay(), overrides)).runError).toBeUndefined();
+});
+
 it('notices a client whose writes succeed while all nodes are down', async () => {
   const { unproven } = await check({
     features: [],

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { describeSlowness, measureCpuShare, recoveryTimeoutMs } from '@corral/check/service';
 import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import { listSharedDisks } from '../../model/plan/compose-data.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { ComposeOperator } from './compose-operator.js';
@@ -90,7 +91,7 @@ export async function openService(
     listMarks: () => cluster.timeline.marks,
     findUnitFailure: () => failures.find(requiredUnits),
     findClues: (since) => logs.listErrors(since),
-    syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
+    syncDisks: () => syncDisks(cluster, layout.diskTargets),
     inject: (spec, injectOptions) =>
       exits.during(spec, () => recovery.inject(spec, injectOptions)).finally(readAddresses),
     heal: (faults) => recovery.heal(faults),
@@ -196,11 +197,15 @@ async function watchUnits(
 }
 
 /** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */
-async function syncDisks(cluster: HostCluster, name: string): Promise<void> {
-  const { nodes, disk } = cluster.plan;
-  const disks = nodes.flatMap((node) => (node.name === name ? selectRules(disk, node) : []));
-  const paths = disks.map(({ path }) => path);
-  const { code, stderr } = await cluster.exec(name, ['sync', '--file-system', ...paths]);
-  if (code !== 0)
-    throw new ClusterError('E_FAILED', `cannot sync the disks of ${name}: ${stderr.trim()}`);
+async function syncDisks(cluster: HostCluster, targets: readonly string[]): Promise<void> {
+  const syncs = cluster.plan.nodes.map(async (node) => {
+    const shared = listSharedDisks(cluster.plan, node);
+    // A node that shares a disk can lose power with a target.
+    if (shared.length === 0 && !targets.includes(node.name)) return;
+    const paths = [...selectRules(cluster.plan.disk, node), ...shared].map(({ path }) => path);
+    const { code, stderr } = await cluster.exec(node.name, ['sync', '--file-system', ...paths]);
+    if (code !== 0)
+      throw new ClusterError('E_FAILED', `cannot sync the disks of ${node.name}: ${stderr.trim()}`);
+  });
+  await Promise.all(syncs);
 }
