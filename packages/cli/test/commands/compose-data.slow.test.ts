@@ -65,7 +65,7 @@ describe.runIf(hasCompose && (await hasDocker()))('Compose data', { timeout: 180
       JSON.stringify({ services, configs: { inline: { content: 'inline\n' } } }),
     );
     buildImage();
-    await corral('up', '--compose=compose.yaml');
+    await corral('up', `--compose=${dir}/compose.yaml`);
   }, 180_000);
 
   afterAll(async () => {
@@ -140,7 +140,7 @@ describe.runIf(hasCompose && (await hasDocker()))('Compose data', { timeout: 180
     write('full.yaml', JSON.stringify({ services: { big: { image, command } } }));
 
     await expect(
-      corral('up', 'full', '--compose=full.yaml', '--disk=worker=/volumes:32M'),
+      corral('up', 'full', `--compose=${dir}/full.yaml`, '--disk=worker=/volumes:32M'),
     ).rejects.toThrow(/the disk that Corral gives big is full[^]*--disk worker=/);
   });
 });
