@@ -170,20 +170,19 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(times).toEqual(times.filter(Boolean).sort((a, b) => a - b));
   });
 
-  it('loses unsynced data only in volumes, and reboots without its dependencies', async () => {
+  it('loses unsynced data everywhere, and reboots without its dependencies', async () => {
     await corral('fault', 'kill', 'etcd,n1');
     await shell('leader', 'for dir in /var/db /seed /tmp /uploads; do echo $dir >$dir/new; done');
 
     const fault = await corral('fault', 'power-loss', 'leader');
     await corral('node', 'start', 'leader');
 
-    expect(fault).toContain('it has written /tmp/new, which is in no volume');
-    expect(fault).toContain('misses the files in /uploads of leader.service');
+    expect(fault).not.toContain('misses');
     await expect
-      .poll(() => shell('leader', 'cat /var/db/* /seed/* /tmp/new /uploads/new'), {
+      .poll(() => shell('leader', 'cat /var/db/* /seed/* /uploads/* /tmp/new || true'), {
         timeout: 60_000,
       })
-      .toBe('from the image\ninitial\n/tmp\n/uploads\n');
+      .toBe('from the image\ninitial\nfrom the image\nfrom the job\n');
     expect(existsSync(join(dir, 'seed/new'))).toBe(false);
     await waitForStatus(/^DEGRADED +5 containers: etcd n1 killed, 3 running/m);
   });
