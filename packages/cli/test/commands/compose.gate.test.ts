@@ -376,12 +376,12 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(docker('ps', '-aq', ...filters) + docker('volume', 'ls', '-q', ...filters)).toBe('');
   });
 
-  it("repeats in a check's report what a power loss did not cover", async () => {
-    const server = `use IO::Socket::INET; $SIG{PIPE} = 'IGNORE';
+  it("passes a service that syncs a file outside its volumes, and repeats the project's warnings", async () => {
+    const server = `use IO::File; use IO::Socket::INET; $SIG{PIPE} = 'IGNORE';
       $server = IO::Socket::INET->new(LocalPort => 8000, Listen => 64, ReuseAddr => 1) or die;
       while ($client = $server->accept) {
         open my $file, '+>>', '/tmp/ids';
-        if (<$client> =~ /(\\d+)/) { syswrite $file, "$1 " } else { seek $file, 0, 0; print $client readline($file) }
+        if (<$client> =~ /(\\d+)/) { syswrite $file, "$1 "; $file->sync or die } else { seek $file, 0, 0; print $client readline($file) }
         print $client 'ok'; close $client;
       }`;
     const client = `require('readline').createInterface({ input: process.stdin }).on('line', (line) => {
@@ -420,9 +420,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     );
 
     expect(output).toContain('targets: db; not covered: ui');
-    expect(output).toMatch(
-      /^PASS[^]*warning +db: power losses .* did not cover .*volumes: \[\/tmp\]\n warning +ui: not among.*\n warning +db: port 53\/udp/m,
-    );
+    expect(output).toMatch(/^PASS[^]*warning +ui: not among.*\n warning +db: port 53\/udp/m);
     expect(readFileSync(join(dir, 'results/repro.sh'), 'utf8')).toMatch(
       /marker=db.json[^]*PROFILES=full[^]* --compose db.json /,
     );
@@ -472,9 +470,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     const failed = await check('failed', '--unit=db', '--faults=kill-unit');
 
     expect(dryRun).toContain('  group  db\n');
-    expect(passed.output).toMatch(
-      /^PASS .*no data was checked.*no power loss reached the shared volumes of db\n[^]* db +power-loss .*not tested/m,
-    );
+    expect(passed.output).toMatch(/^PASS .*no data was checked[^]* power-loss /m);
     expect(failed.output).toMatch(
       /^FAIL .*after kill-unit db: web exited .*"restart" policy.*lost the database/m,
     );

@@ -13,8 +13,6 @@ export type Service = {
   readonly isGroupGuessed?: boolean;
   /** Set for a Compose service with a volume or a writable bind mount. */
   readonly hasVolume?: boolean;
-  /** Set if it can write to a volume that other services use too, which no power loss reaches. */
-  readonly sharesVolume?: boolean;
   /** Set for a Compose service: whether Docker starts it after a reboot. */
   readonly hasRestartPolicy?: boolean;
   /** Set for a Compose service: the nodes of the services in its `depends_on`, and in theirs. */
