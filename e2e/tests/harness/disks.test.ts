@@ -78,9 +78,15 @@ describe.runIf(canBoot('docker'))('a worker with two disks', () => {
       await worker.cluster.inject({ kind, node: 'w1' });
       await worker.cluster.act('w1', 'start');
       await expect.poll(() => exec('pgrep -x dd || :'), eventually).toBe('');
+      // Early in the boot, systemd-run cannot reach systemd.
+      await expect.poll(() => exec('systemd-run --quiet true'), eventually).toBe('');
 
       await startBlockedWriter();
     }
+
+    // The slow disk holds up the boot, which must not run into the fault of the next test.
+    await worker.cluster.heal();
+    await expect.poll(() => exec('systemctl is-active etcd2'), eventually).toBe('active\n');
   });
 
   it('heals a slowed disk after `docker kill`, which waits for the held write', async (context) => {

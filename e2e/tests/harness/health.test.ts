@@ -69,7 +69,7 @@ describeEachRuntime('the health of %s nodes', (runtime) => {
       await run('n1', 'systemctl start fleet');
       await waitUntilHealthy();
 
-      const etcdctl = 'ETCDCTL_API=2 etcdctl';
+      const etcdctl = 'ETCDCTL_API=2 etcdctl --timeout 1m --total-timeout 1m';
       await run('n1', `${etcdctl} user add root:pw && ${etcdctl} auth enable`);
       await run('n1', `${etcdctl} -u root:pw role revoke guest --path '/*' --rw`);
       const problems = await pollNodes('three problems', async () => {

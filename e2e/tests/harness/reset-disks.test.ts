@@ -228,8 +228,9 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
 
   it('keeps the data, and starts the units again, if it cannot clear the keys', async () => {
     await exec('echo 1 >/data/mark');
-    await cluster.corral('etcdctl', 'user', 'add', 'root:secret');
-    await cluster.corral('etcdctl', 'auth', 'enable');
+    // On a busy host, hashing the password can take longer than the default timeout.
+    await cluster.corral('etcdctl', '--command-timeout=1m', 'user', 'add', 'root:secret');
+    await cluster.corral('etcdctl', '--command-timeout=1m', 'auth', 'enable');
 
     await expect(cluster.corral('reset')).rejects.toThrow('--user');
 
