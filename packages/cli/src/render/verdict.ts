@@ -201,7 +201,8 @@ function summarizeGaps(gaps: readonly Gap[], isVerbose: boolean): string {
   let count = 1;
   while (count < subjects.length && list(count + 1).length <= gapLengthMax.subjects) count += 1;
   const remainderNote = count === subjects.length ? '' : ` and ${subjects.length - count} more`;
-  return `${list(count)}${remainderNote}; --verbose has the details`;
+  const summary = `${list(count)}${remainderNote}; --verbose has the details`;
+  return summary.length < text.length ? summary : text;
 }
 
 function describeWatch(watch: NonNullable<CheckResult['watch']>): string {

@@ -1,8 +1,6 @@
 // Checks the user's own service, with their `--client` program or with probes.
 import { join } from 'node:path';
-import { createReport } from '@corral/check/check';
 import {
-  collectServiceFacts,
   formatProbe,
   formatUnitFailure,
   listGroups,
@@ -62,6 +60,9 @@ export async function createServiceTarget(
     client,
     ...(trial && { trial }),
     recover,
+    containers: Object.fromEntries(
+      host.cluster.plan.nodes.map((node) => [node.name, node.compose]),
+    ),
     signal,
     onProgress: progress.on,
     onNotice: announce,
@@ -81,7 +82,15 @@ export async function createServiceTarget(
   const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, redactor, context);
   const replayOptions = [...formatServiceOptions(params, units, flags), ...host.arguments];
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
-    ...toServiceOutcome(run, params, service.layout.unit, recover !== undefined, host),
+    ...run,
+    parts: [run],
+    facts: withDetails(run.facts, {
+      tested: service.layout.unit,
+      ...(hasClient
+        ? { workload: params.workload }
+        : { probes: probes.map(formatProbe).join(' ') }),
+      seed: params.seed,
+    }),
     // With a recovery command, only the wait for late writes gets shorter.
     ...(recover && run.anomalies[0] !== 'lost' && { shortRecoveryMs: undefined }),
     clusterFile: host.clusterFile,
@@ -138,25 +147,6 @@ function rethrowAfter(cleanUp: () => Promise<void>): (error: unknown) => Promise
 function validateRecoveryCommand(command: string, { folder: cwd, environment }: Context): void {
   if (command.trim() === '') throw new UsageError('--recovery-command must not be empty');
   requireRecoveryScript({ command, cwd, environment });
-}
-
-function toServiceOutcome(
-  run: ServiceRun,
-  { probes, workload, seed }: ServiceParams,
-  tested: string,
-  hasRecoveryCommand: boolean,
-  { cluster }: ServiceHost,
-) {
-  const target = probes.length === 0 ? 'client' : 'probes';
-  const containers = Object.fromEntries(
-    cluster.plan.nodes.map((node) => [node.name, node.compose]),
-  );
-  const facts = withDetails(collectServiceFacts(run, { target, hasRecoveryCommand, containers }), {
-    tested,
-    ...(target === 'client' ? { workload } : { probes: probes.map(formatProbe).join(' ') }),
-    seed,
-  });
-  return { ...run, parts: [run], facts, result: createReport(run.result, facts) };
 }
 
 function describeTargets(

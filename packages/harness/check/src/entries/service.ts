@@ -18,7 +18,6 @@ export { runServiceCheck } from '../service/service-check.js';
 export type { ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
 export type { CheckedService } from '../service/workload-source.js';
 export { describeSlowness, measureCpuShare } from '../service/slow-service.js';
-export { collectServiceFacts } from '../service/service-report.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
 export { listGroups, listNodes, listWatchedUnits, markGuessedGroups } from '../service/project.js';
 export type { Service } from '../service/project.js';

@@ -21,7 +21,7 @@ export type Evaluation = Pick<EvaluatedRun, 'anomalies' | 'anomalyAt'> & {
   readonly result: CheckResult;
 };
 
-export type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> & {
+type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> & {
   /** Whether an acknowledged write may wait in a queue, which a later round can lose. */
   readonly mayHaveQueue: boolean;
   /** How long no missing write had arrived when the check gave up on the lost ones. */
@@ -31,6 +31,10 @@ export type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspec
   /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
   readonly shortRecoveryMs: number | undefined;
 };
+
+export type FinishedRun = FaultRun &
+  Evaluation &
+  AnomalyDetails & { readonly tookMs: number; readonly clientCrashes: number };
 
 type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
 

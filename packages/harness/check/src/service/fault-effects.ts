@@ -17,8 +17,6 @@ export type Observations = {
   readonly exits: readonly UnitExit[];
   /** Set if some nodes reject writes even without a fault, so that only a time without any write is an outage. */
   readonly hasRejectingNodes: boolean;
-  /** What ended the run in its last round, such as "did not recover". */
-  readonly failure: string | undefined;
 };
 
 type Place = Pick<ScheduledFault, 'nodes' | 'unit'>;
@@ -36,18 +34,32 @@ type Outage = {
   readonly hasEnded: boolean;
 };
 
-export const noRecovery = 'FAIL: no recovery';
+/** The notes for what can end a run in its last round. */
+const endings = {
+  anomaly: 'FAIL: the data is wrong',
+  timeout: 'FAIL: no recovery',
+  error: 'the check ended early',
+};
 /** A shorter delay of a request or of a write's arrival is normal on a busy host. */
 const notableMs = 1_000;
 
 export function listFaultRows(
-  { injected, periods }: Pick<RoundsRun, 'injected' | 'periods'>,
+  {
+    injected,
+    periods,
+    hasAnomaly,
+    runError,
+  }: Pick<RoundsRun, 'injected' | 'periods'> & Partial<Pick<RoundsRun, 'hasAnomaly' | 'runError'>>,
   layout: ServiceLayout,
   observations: Observations,
 ): readonly FaultRow[] {
+  const ending =
+    hasAnomaly === true
+      ? 'anomaly'
+      : runError && (runError.code === 'E_TIMEOUT' ? 'timeout' : 'error');
   return periods.flatMap(({ from, healingAt = Infinity }, i) => {
     const round = injected[i];
-    const failure = i === periods.length - 1 ? observations.failure : undefined;
+    const failure = i === periods.length - 1 ? ending : undefined;
     // The pause that builds up a backlog only prepares the round's other fault.
     const faults = round?.faults.slice(round.name?.endsWith(backlogSuffix) === true ? 1 : 0) ?? [];
     const subjects = faults.flatMap((fault) => listSubjects(fault, layout));
@@ -104,7 +116,7 @@ function measure(
   }: { readonly from: number; readonly healingAt: number; readonly to: number },
   { operations, samples, exits, hasRejectingNodes }: Observations,
   { isProbed }: ServiceLayout,
-  failure: string | undefined,
+  failure: keyof typeof endings | undefined,
 ): Omit<FaultRow, 'round' | 'service' | 'fault'> {
   const isInWindow = ({ returnedAt = Infinity }: { readonly returnedAt?: number | undefined }) =>
     returnedAt >= from && returnedAt < to;
@@ -147,7 +159,7 @@ function measure(
   );
   const exited = exits.filter(({ at }) => at >= from && at < to).map(({ node }) => node);
   const notes = [
-    failure,
+    failure && endings[failure],
     exited.length > 0 && `${[...new Set(exited)].join(', ')} exited`,
     lagMs >= notableMs &&
       caughtUp !== undefined &&
@@ -170,7 +182,7 @@ function measure(
             ? 'reads'
             : 'all',
     recoveryMs:
-      Number.isFinite(recoveredAt) && failure !== noRecovery
+      Number.isFinite(recoveredAt) && failure !== 'timeout'
         ? Math.round(recoveredAt - healingAt)
         : null,
     note: notes.filter((note) => typeof note === 'string').join('; '),

@@ -1,10 +1,9 @@
 // Accompanies the rounds of a project: it answers the questions of their plan, and summarizes
 // what they have shown about each service.
-import type { ClusterError } from '@corral/kit';
 import type { RoundsRun } from '../engine/runner.js';
 import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
-import { listFaultRows, noRecovery } from './fault-effects.js';
+import { listFaultRows } from './fault-effects.js';
 import { toUntestedRow } from '../report/fault-table.js';
 import type { FaultRow } from '../report/fault-table.js';
 import { listUntouchedServices } from './coverage.js';
@@ -59,7 +58,6 @@ export class ProjectRun implements AsyncDisposable {
     const { clients, exits } = this.#target;
     const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
     const layout = withoutJobs(this.#target.layout, jobNodes);
-    const failure = describeFailure(hasAnomaly, runError);
     const rows = listFaultRows(run, layout, {
       operations: clients
         .flatMap(({ history }) => history.operations)
@@ -67,7 +65,6 @@ export class ProjectRun implements AsyncDisposable {
       samples: this.#sampler.samples,
       exits: exits.all,
       hasRejectingNodes: this.#hasRejectingNodes,
-      failure,
     });
     const untouched = listUntouchedServices(layout, injected);
     const explainUntouched = ({ unit }: Service): string =>
@@ -76,8 +73,8 @@ export class ProjectRun implements AsyncDisposable {
     return {
       table: [
         ...rows,
-        ...(failure === undefined && rows.length > 0 ? untouched : []).map((service) =>
-          toUntestedRow(service.name, 'any', explainUntouched(service)),
+        ...(!hasAnomaly && runError === undefined && rows.length > 0 ? untouched : []).map(
+          (service) => toUntestedRow(service.name, 'any', explainUntouched(service)),
         ),
       ],
       jobs: this.#target.layout.services.filter(({ nodes }) =>
@@ -109,10 +106,4 @@ export class ProjectRun implements AsyncDisposable {
         ))
     );
   }
-}
-
-function describeFailure(hasAnomaly: boolean, error: ClusterError | undefined): string | undefined {
-  if (hasAnomaly) return 'FAIL: the data is wrong';
-  if (error === undefined) return undefined;
-  return error.code === 'E_TIMEOUT' ? noRecovery : 'the check ended early';
 }

@@ -7,7 +7,9 @@ import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { hold } from '../engine/waits.js';
 import { describeGaps } from '../report/facts.js';
-import { evaluateProbes } from '../report/report.js';
+import type { RunFacts } from '../report/facts.js';
+import { createReport, evaluateProbes } from '../report/report.js';
+import type { CheckResult } from '../report/report.js';
 import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
@@ -22,7 +24,8 @@ import {
   withServiceLanes,
   withoutNodes,
 } from './evaluate-run.js';
-import type { AnomalyDetails, Evaluation } from './evaluate-run.js';
+import type { Evaluation, FinishedRun } from './evaluate-run.js';
+import type { ComposeContainers } from './new-address.js';
 import { waitForWrites } from './overtime.js';
 import { markIndependentServices } from './probe-dependencies.js';
 import { ProbeSource } from './probe-source.js';
@@ -33,6 +36,7 @@ import type { ServiceLayout } from './project.js';
 import { waitForRecovery } from './recovery-wait.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
+import { collectServiceFacts } from './service-report.js';
 import { addSlownessAdvice } from './slow-service.js';
 import type {
   CheckedService,
@@ -49,6 +53,8 @@ export type ServiceCheckOptions = PreparedOptions &
     readonly requestTimeoutMs?: number | undefined;
     /** Replaces the waits after the service's start, for a rerun that need not wait as long. */
     readonly shortRecoveryMs?: number | undefined;
+    /** The container of each node of a Compose project. */
+    readonly containers?: ComposeContainers;
   };
 
 /** What the steps of a check share. */
@@ -59,12 +65,11 @@ type CheckContext = ServiceCheckOptions & {
   readonly signal: AbortSignal;
 };
 
-export type ServiceRun = FaultRun &
-  Evaluation &
-  AnomalyDetails & {
-    readonly tookMs: number;
-    readonly clientCrashes: number;
-  };
+export type ServiceRun = FinishedRun & {
+  /** The report of the whole run, which is made of `facts` and the history. */
+  readonly result: CheckResult;
+  readonly facts: RunFacts;
+};
 
 /**
  * Throws if the workload cannot start, or if the client violates the protocol before the first fault. Other
@@ -128,7 +133,7 @@ export async function runServiceCheck(
   const gaps = [...run.gaps, ...started.gaps].filter(
     ({ subject }) => run.usesNodes || subject !== copiesGap,
   );
-  return {
+  const finished = {
     ...run,
     ...explainAnomaly(run, withinMs),
     project: isProbed ? markIndependentServices(run.project, layout) : run.project,
@@ -137,6 +142,8 @@ export async function runServiceCheck(
     tookMs,
     clientCrashes: source.crashes?.count ?? 0,
   };
+  const facts = collectServiceFacts(finished, { ...options, isProbed });
+  return { ...finished, facts, result: createReport(run.result, facts) };
 }
 
 /** Sets the service up, and resolves when the workload's first request has succeeded. */

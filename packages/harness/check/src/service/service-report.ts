@@ -1,19 +1,19 @@
 // Collects the facts for the report of a check of an application.
 import { reportRounds } from '../engine/reported-rounds.js';
+import { RecoveryError } from '../report/facts.js';
 import type { RunFacts } from '../report/facts.js';
+import type { FinishedRun } from './evaluate-run.js';
 import { blameNewAddress } from './new-address.js';
 import type { ComposeContainers } from './new-address.js';
-import type { ServiceRun } from './service-check.js';
+import type { PreparedOptions } from './run-faults.js';
 import { findSuspectedRounds } from './suspected-rounds.js';
 
-type CheckSetup = {
-  readonly target: 'client' | 'probes';
-  readonly hasRecoveryCommand: boolean;
-  /** The container of each node of a Compose project. */
-  readonly containers: ComposeContainers;
+type CheckSetup = Pick<PreparedOptions, 'recover'> & {
+  readonly isProbed: boolean;
+  readonly containers?: ComposeContainers;
 };
 
-export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFacts {
+export function collectServiceFacts(run: FinishedRun, setup: CheckSetup): RunFacts {
   const { runError: error, history, damage, clientCrashes, project } = run;
   const hasLastRoundFailed =
     run.hasAnomaly || (error?.code === 'E_TIMEOUT' && run.periods.at(-1)?.to === Infinity);
@@ -27,22 +27,22 @@ export function collectServiceFacts(run: ServiceRun, setup: CheckSetup): RunFact
   const flags = [
     project.isProbeShallow === true && 'shallow-probe',
     run.stalledWrites !== undefined && 'stalled-writes',
-    facts.findings.length > 0 && !setup.hasRecoveryCommand && 'no-recovery-command',
+    facts.findings.length > 0 && !setup.recover && 'no-recovery-command',
   ] as const;
   // An `ip-change` is also a crash, which can lose or repeat a few writes whatever the address is.
   const hasStoppedWorking =
     run.result.findings.length > 0
       ? run.stalledWrites !== undefined && suspects.length === 0
-      : facts.findings.length > 0;
+      : error instanceof RecoveryError;
   return {
     ...facts,
-    target: setup.target,
+    target: setup.isProbed ? 'probes' : 'client',
     gaps: [...facts.gaps, ...run.gaps],
     notes: [
       ...facts.notes,
       ...flags.flatMap((kind) => (kind ? { kind } : [])),
       ...run.notes,
-      ...(hasStoppedWorking ? blameNewAddress(run.injected, setup.containers) : []),
+      ...(hasStoppedWorking ? blameNewAddress(run.injected, setup.containers ?? {}) : []),
     ],
     table: project.table,
     details: {

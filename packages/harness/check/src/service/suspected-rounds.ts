@@ -1,13 +1,13 @@
 // Infers from the times of the affected requests which rounds caused an anomaly. This is needed if no read
 // followed each round, or if the anomaly showed only in a later round.
 import { findLargestLoss } from '@corral/history-checker';
-import type { ServiceRun } from './service-check.js';
+import type { FinishedRun } from './evaluate-run.js';
 
 export type AnomalousRun = Pick<
-  ServiceRun,
+  FinishedRun,
   'history' | 'historyOrigin' | 'result' | 'injected' | 'periods' | 'hasAnomaly' | 'anomalyAt'
 > &
-  Partial<Pick<ServiceRun, 'mayHaveQueue' | 'isAnomalyNew'>>;
+  Partial<Pick<FinishedRun, 'mayHaveQueue' | 'isAnomalyNew'>>;
 
 /** Returns the rounds' indexes, or none if only the round whose verification found the anomaly is suspected. */
 export function findSuspectedRounds(run: AnomalousRun): readonly number[] {

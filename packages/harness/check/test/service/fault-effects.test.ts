@@ -1,32 +1,38 @@
 // Tests the rows of a project's table. In a timeline, each character is a request that takes one second.
+import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { Round } from '../../src/engine/schedule.js';
-import { listFaultRows, noRecovery } from '../../src/service/fault-effects.js';
+import { listFaultRows } from '../../src/service/fault-effects.js';
 import type { Observations } from '../../src/service/fault-effects.js';
 import { createWrite, toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
+type Variant = Partial<Observations> & { readonly runError?: ClusterError };
+
 const layout = toProjectLayout(['db', 'db2', 'api*2']);
 
 /** Two rounds start at 0 s and 10 s, and are healed 4 s later. "x" is a failure, and a digit the lag of a read. */
-function summarize(writes: string, reads: string, others: Partial<Observations> = {}) {
+function summarize(writes: string, reads: string, { runError, ...others }: Variant = {}) {
   const parse = (timeline: string) =>
     Array.from(timeline, (mark, i) => ({ mark, invokedAt: i * 1e3, returnedAt: i * 1e3 + 999 }));
   const periods = [0, 10_000].map((from) => ({ from, healingAt: from + 4_000, to: from + 6_000 }));
-  return listFaultRows({ injected: [toRound('kill db'), toRound('kill db2')], periods }, layout, {
-    operations: parse(writes).map(({ mark, ...times }) => ({
-      ...createWrite('api-1', 'key', mark === 'x' ? 'unknown' : 'ok'),
-      ...times,
-    })),
-    samples: parse(reads).map(({ mark, ...times }) => ({
-      ...times,
-      currentAsOf: mark === 'x' ? undefined : times.invokedAt - (Number(mark) || 0) * 1_000,
-    })),
-    exits: [],
-    hasRejectingNodes: false,
-    failure: undefined,
-    ...others,
-  }).map(({ failedRequests, failedMs, recoveryMs, note }) => {
+  return listFaultRows(
+    { injected: [toRound('kill db'), toRound('kill db2')], periods, runError },
+    layout,
+    {
+      operations: parse(writes).map(({ mark, ...times }) => ({
+        ...createWrite('api-1', 'key', mark === 'x' ? 'unknown' : 'ok'),
+        ...times,
+      })),
+      samples: parse(reads).map(({ mark, ...times }) => ({
+        ...times,
+        currentAsOf: mark === 'x' ? undefined : times.invokedAt - (Number(mark) || 0) * 1_000,
+      })),
+      exits: [],
+      hasRejectingNodes: false,
+      ...others,
+    },
+  ).map(({ failedRequests, failedMs, recoveryMs, note }) => {
     const [failed, recovery] = [failedMs, recoveryMs].map((ms) => ms && Math.round(ms / 1_000));
     return `${failedRequests} ${failed} ${recovery} ${note}`.trim();
   });
@@ -35,15 +41,25 @@ function summarize(writes: string, reads: string, others: Partial<Observations> 
 const calm = '....................';
 const late = 'writes arrived up to 3.0 s late';
 
-it.for<[string, string, string[], Partial<Observations>?]>([
+it.for<[string, string, string[], Variant?]>([
   ['.xxxx...............', calm, ['writes 5 2', 'none 0 0']],
   [calm, '...........xx.......', ['none 0 0', 'reads 3 1']],
   ['.x.x.......xxxxxx...', '..xxxx..............', ['all 6 3', 'writes 7 4']],
   ['......xx............', '', ['all 3 5', 'none 0 0']],
   [calm, '..12333.............', [`none 0 4 ${late}`, 'none 0 0']],
   ['.x.x.x.xx..xxxxx.x..', '', ['all 3 6', 'all 6 3'], { hasRejectingNodes: true }],
-  ['.x.........xxxxxxxxx', '', ['all 2 0', 'all 9 null ended'], { failure: 'ended' }],
-  [calm, calm, ['none 0 0', `none 0 null ${noRecovery}`], { failure: noRecovery }],
+  [
+    '.x.........xxxxxxxxx',
+    '',
+    ['all 2 0', 'all 9 null the check ended early'],
+    { runError: new ClusterError('E_FAILED', '') },
+  ],
+  [
+    calm,
+    calm,
+    ['none 0 0', 'none 0 null FAIL: no recovery'],
+    { runError: new ClusterError('E_TIMEOUT', '') },
+  ],
 ])('describes the writes %s and the reads %s as %j', ([writes, reads, rows, others]) => {
   expect(summarize(writes, reads, others)).toEqual(rows);
 });
@@ -73,7 +89,6 @@ describe('a pause of 5 s, in which requests time out after 3 s', () => {
         samples: [],
         exits: [],
         hasRejectingNodes: false,
-        failure: undefined,
         ...others,
       },
     )[0];
@@ -121,7 +136,6 @@ it.for<[string, Round, string, string]>([
     samples: [],
     exits: [],
     hasRejectingNodes: false,
-    failure: undefined,
   };
 
   expect(
