@@ -1,5 +1,6 @@
 // Checks the user's own service, with their `--client` program or with probes.
 import { join } from 'node:path';
+import type { RunDetails } from '@corral/check/check';
 import {
   formatProbe,
   formatUnitFailure,
@@ -42,9 +43,8 @@ export async function createServiceTarget(
   };
   const { recoveryCommand } = flags;
   if (recoveryCommand !== undefined) validateRecoveryCommand(recoveryCommand, context);
-  const { probes } = params;
-  const hasClient = probes.length === 0;
-  const openHost = await prepareServiceHost(flags, probes, context, { progress, redactor });
+  const hasClient = params.probes.length === 0;
+  const openHost = await prepareServiceHost(flags, params.probes, context, { progress, redactor });
   const logs = openProgramLogs(dir, redactor);
   const client = { command: flags.client ?? '', cwd, environment, log: logs.client };
   const trial = hasClient ? await startClientTrial(client, signal) : undefined;
@@ -84,13 +84,7 @@ export async function createServiceTarget(
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
-    facts: withDetails(run.facts, {
-      tested: service.layout.unit,
-      ...(hasClient
-        ? { workload: params.workload }
-        : { probes: probes.map(formatProbe).join(' ') }),
-      seed: params.seed,
-    }),
+    facts: withDetails(run.facts, describeCheck(params, service)),
     // With a recovery command, only the wait for late writes gets shorter.
     ...(recover && run.anomalies[0] !== 'lost' && { shortRecoveryMs: undefined }),
     clusterFile: host.clusterFile,
@@ -98,7 +92,6 @@ export async function createServiceTarget(
     replayCommand: ['corral check run', ...replayOptions].join(' '),
   });
   const { recreate } = host;
-  const rerunClient = { ...client, log: logs.reruns };
   return {
     async run() {
       if (hasClient) requireAddresses(service, host);
@@ -120,7 +113,7 @@ export async function createServiceTarget(
         await recreate(rerunSignal);
         const rerunOptions = {
           ...options,
-          client: rerunClient,
+          client: { ...client, log: logs.reruns },
           environment,
           schedule,
           shortRecoveryMs,
@@ -147,6 +140,15 @@ function rethrowAfter(cleanUp: () => Promise<void>): (error: unknown) => Promise
 function validateRecoveryCommand(command: string, { folder: cwd, environment }: Context): void {
   if (command.trim() === '') throw new UsageError('--recovery-command must not be empty');
   requireRecoveryScript({ command, cwd, environment });
+}
+
+function describeCheck(
+  { probes, workload, seed }: ServiceParams,
+  { layout }: CheckedService,
+): RunDetails {
+  const requests =
+    probes.length === 0 ? { workload } : { probes: probes.map(formatProbe).join(' ') };
+  return { tested: layout.unit, ...requests, seed };
 }
 
 function describeTargets(

@@ -1,6 +1,5 @@
 // Collects the facts for the report of a check of an application.
 import { reportRounds } from '../engine/reported-rounds.js';
-import { RecoveryError } from '../report/facts.js';
 import type { RunFacts } from '../report/facts.js';
 import type { FinishedRun } from './evaluate-run.js';
 import { blameNewAddress } from './new-address.js';
@@ -29,11 +28,12 @@ export function collectServiceFacts(run: FinishedRun, setup: CheckSetup): RunFac
     run.stalledWrites !== undefined && 'stalled-writes',
     facts.findings.length > 0 && !setup.recover && 'no-recovery-command',
   ] as const;
-  // An `ip-change` is also a crash, which can lose or repeat a few writes whatever the address is.
+  // An `ip-change` is also a crash, which can lose or repeat a few writes whatever the address is. A final read
+  // that fails after a recovery may do so because of any round.
   const hasStoppedWorking =
     run.result.findings.length > 0
       ? run.stalledWrites !== undefined && suspects.length === 0
-      : error instanceof RecoveryError;
+      : facts.findings.some(({ kind }) => kind !== 'not-recovered' || !run.isRecovered);
   return {
     ...facts,
     target: setup.isProbed ? 'probes' : 'client',

@@ -103,7 +103,7 @@ export class HistoryReader {
         this.#fail(`expected {"kind":"meta","format":"${formatId}", ...} first`);
       }
       const meta = Object.entries(event).filter(([name]) => name !== 'kind' && name !== 'format');
-      this.#meta = Object.fromEntries(meta) as HistoryMetadata;
+      this.#meta = Object.fromEntries(meta);
       return;
     }
     const { kind } = event;
