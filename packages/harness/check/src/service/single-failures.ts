@@ -112,10 +112,10 @@ function createFaults(
   const candidates = kindsByMode[mode].slice(0, unit === undefined ? undefined : 1);
   const kind = candidates.find((candidate) => kinds.includes(candidate));
   if (kind === 'partition') {
-    const isOther = (node: string): boolean => !nodes.includes(node);
-    const peers = [...layout.targets, ...layout.others].filter(isOther).sort();
-    const isAlone = ![...listNodes(layout.services), ...layout.central].some(isOther);
-    return isAlone ? [] : [{ kind, nodes, peers, atMs: 0 }];
+    // A Compose project does not use Corral's own nodes, but a unit may use any.
+    const all = layout.isCompose ? listNodes(layout.services) : [...layout.targets, ...layout.others];
+    const peers = all.filter((node) => !nodes.includes(node)).sort();
+    return peers.length === 0 ? [] : [{ kind, nodes, peers, atMs: 0 }];
   }
   if (kind === 'power-loss') {
     const hit = listPowerLossNodes(nodes, facts);

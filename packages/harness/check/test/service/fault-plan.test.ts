@@ -139,10 +139,10 @@ describe('the failures of single services', () => {
 
     expect(rounds.slice(0, 5).map(nameRound)).toEqual([
       'kill a',
-      'partition a -x- b-1,b-2,n1',
+      'partition a -x- b-1,b-2',
       'kill b-1',
       'kill b-1,b-2',
-      'partition b-1,b-2 -x- a,n1',
+      'partition b-1,b-2 -x- a',
     ]);
   });
 
