@@ -46,7 +46,7 @@ one response for each: see docs/guides/check-your-service.md. Unless you name a 
 boots a temporary one from --compose or corral.yaml. After a failure, it searches for the smallest
 schedule of faults that fails in the same way. These options have other values with --client:
   --workload  set (default) or register
-  --faults    power-loss, kill, kill-unit, pause, partition (default: all of these);
+  --faults    power-loss, kill, kill-unit, pause, partition, ip-change (default: all of these);
               stop, refuse, reset, slow, drop, disk, corrupt; or none
   --time      default: 2m, or as long as the planned rounds need
   --rate      default: 200, or less if the service cannot keep up

@@ -271,7 +271,9 @@ export class RoundExecution {
         // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
         // an overlapping fault or with another unit, and its files may not exist yet.
         const hasNoTarget =
-          (fault.kind === 'kill-unit' && errorMessage(cause).includes('found no process')) ||
+          (fault.kind === 'kill-unit' &&
+            cause instanceof ClusterError &&
+            'isUnitDown' in cause.details) ||
           (fault.kind === 'corrupt' && hasErrorCode(cause, 'E_FAULT_UNAVAILABLE'));
         if (!hasNoTarget) throw toError(cause);
         misses.push(cause);

@@ -12,7 +12,13 @@ import {
 } from '../../src/engine/situations.js';
 import type { Target } from '../../src/engine/target.js';
 import { installFakeClock } from '../support/fake-clock.js';
-import { createBusyClient, createWrite, layout, toRound } from '../support/fake-service.js';
+import {
+  createBusyClient,
+  createWrite,
+  findNoProcess,
+  layout,
+  toRound,
+} from '../support/fake-service.js';
 import { createFakeTarget } from '../support/fake-target.js';
 
 const isolation = isolatePrimary('partition', 1_000);
@@ -132,9 +138,7 @@ describe('a fault that finds nothing to hit', () => {
     async ([missCount, expected, attemptCount, kinds]) => {
       let attempts = 0;
       const inject = () =>
-        (attempts += 1) > missCount
-          ? Promise.resolve(undefined)
-          : Promise.reject(new Error('found no process'));
+        (attempts += 1) > missCount ? Promise.resolve(undefined) : findNoProcess();
 
       const { gaps } = await run(createFakeTarget({}, { inject }), { first: [crash], expected });
 

@@ -7,7 +7,13 @@ import type { FaultableService } from '../../src/service/service-target.js';
 import { probe } from '../../src/workload/service-workload.js';
 import { Workload } from '../../src/workload/workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
-import { createBusyClient, createFakeService, layout, toRound } from '../support/fake-service.js';
+import {
+  createBusyClient,
+  createFakeService,
+  findNoProcess,
+  layout,
+  toRound,
+} from '../support/fake-service.js';
 import { withSortedNotes } from '../support/run-notes.js';
 
 const schedule = {
@@ -218,7 +224,7 @@ it('replays the kill of two units although the second has stopped with the first
     layout: { ...layout, nodesByUnit: { ...layout.nodesByUnit, 'proxy.service': ['w2'] } },
     inject: (spec) =>
       'unit' in spec && spec.unit === 'proxy.service'
-        ? Promise.reject(new Error('found no process'))
+        ? findNoProcess()
         : Promise.resolve(undefined),
   });
 
@@ -261,10 +267,7 @@ function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
   const service = createFakeService();
   return {
     ...service,
-    inject: (spec, options) =>
-      'unit' in spec
-        ? Promise.reject(new ClusterError('E_FAILED', 'found no process'))
-        : service.inject(spec, options),
+    inject: (spec, options) => ('unit' in spec ? findNoProcess() : service.inject(spec, options)),
   };
 }
 

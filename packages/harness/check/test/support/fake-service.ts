@@ -1,6 +1,6 @@
 // A service on three workers that records what a schedule does to it.
 import type { History, Operation } from '@corral/history-checker';
-import { systemClock } from '@corral/kit';
+import { ClusterError, systemClock } from '@corral/kit';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
 import type { ServiceLayout } from '../../src/service/project.js';
 import type { FaultableService } from '../../src/service/service-target.js';
@@ -80,4 +80,10 @@ export function createFakeService(
     readExits: () => Promise.resolve([]),
     ...overrides,
   };
+}
+
+/** Rejects like the kill of a unit that is not running. */
+export function findNoProcess(): Promise<never> {
+  const details = { isUnitDown: true };
+  return Promise.reject(new ClusterError('E_FAILED', 'found no process', { details }));
 }

@@ -38,6 +38,7 @@ export async function findUnitTarget(
   throw new ClusterError(
     'E_FAILED',
     `${prefix}: found no process or container of that unit; running units: ${running.join(', ') || 'none'}`,
+    { details: { isUnitDown: true } },
   );
 }
 
