@@ -69,7 +69,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
       hasNoPrimary,
       dataNodes: layout.diskTargets,
       powerSets: [],
-      serverNodes: [],
+      serverNodes: undefined,
       consumerNodes: [],
     };
     if (options.runsAllSituations === true) this.first = this.#generate();
@@ -86,28 +86,28 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   }
 
   async *#generate(): AsyncGenerator<Round> {
-    await Promise.all([this.#observeData(), this.#observeServers()]);
+    await Promise.all([this.#observeJobs(), this.#observeData()]);
     yield* this.#generatePlanned(listPlannedRounds);
+    await this.#observeServers();
     this.#observer.onRandomRounds();
     yield* this.#generateRandom();
     // An application that resolves a name only once fails here for good, which would hide any later finding.
+    await this.#observeJobs();
     await this.#observeServers();
     yield* this.#generatePlanned(listIpChanges);
   }
 
   async *#generatePlanned(list: (facts: ProjectFacts) => readonly Round[]): AsyncGenerator<Round> {
     const findNext = () => list(this.#facts).find((round) => !this.#done.has(nameRound(round)));
-    for (;;) {
-      await this.#observeJobs();
-      // The search for data takes time, so it runs only where its result can still add or change a round.
-      if (findNext()?.faults.some(({ kind }) => kind === 'power-loss') !== false)
-        await this.#observeData();
-      const round = findNext();
-      if (round === undefined) return;
+    for (let round = findNext(); round !== undefined; round = findNext()) {
       this.#done.add(nameRound(round));
       const since = systemClock.now();
       yield this.#count(round);
       this.#observeConsumers(round, since);
+      await this.#observeJobs();
+      // The search for data takes time, so it runs only where its result can still add or change a round.
+      if (findNext()?.faults.some(({ kind }) => kind === 'power-loss') !== false)
+        await this.#observeData();
     }
   }
 
@@ -176,7 +176,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   async #observeServers(): Promise<void> {
     if (!this.#facts.kinds.includes('ip-change')) return;
     const nodes = (await this.#observer.service.listServerNodes?.()) ?? [];
-    this.#update({ serverNodes: [...this.#facts.serverNodes, ...nodes] });
+    this.#update({ serverNodes: [...(this.#facts.serverNodes ?? []), ...nodes] });
   }
 
   /** A whole service without which writes are still acknowledged, but not processed, consumes a queue. */

@@ -80,6 +80,7 @@ export function listIpChanges(facts: ProjectFacts): readonly Round[] {
 
 /** A `depends_on` adds a service to those that were seen to be connected to. Either of two replicas may open their connection. */
 export function isServer({ group }: Service, { layout, serverNodes }: ProjectFacts): boolean {
+  if (serverNodes === undefined) return true;
   const used = [
     ...serverNodes,
     ...layout.services.flatMap(({ dependencies = [] }) => dependencies),

@@ -16,8 +16,8 @@ export type ProjectFacts = {
   readonly dataNodes: readonly string[];
   /** The sets of nodes that lose power together. */
   readonly powerSets: readonly (readonly string[])[];
-  /** The nodes to which another container connects. */
-  readonly serverNodes: readonly string[];
+  /** The nodes to which another container connects. Undefined until the check has looked. */
+  readonly serverNodes: readonly string[] | undefined;
   /** The nodes of the services during whose pause the writes waited in a queue. */
   readonly consumerNodes: readonly string[];
 };
