@@ -526,7 +526,7 @@ export class FaultManager {
     const links = this.#affectedLinks(spec);
     await this.#applyLinks(links);
     if (!('links' in spec) || linkFaults[spec.kind].resetsConnections !== true) return;
-    for (const link of links) await this.#options.runtime.resetLink(link);
+    await waitForAll(links.map((link) => this.#options.runtime.resetLink(link)));
   }
 
   async #applyLinks(links: readonly DirectedLink[]): Promise<void> {

@@ -58,6 +58,8 @@ export class DockerLinks {
    * when it starts.
    */
   readonly #queuedUpdates = new Map<string, Promise<void>>();
+  /** The resets in progress. The two directions of a link share one. */
+  readonly #resets = new Map<string, Promise<void>>();
   /** The error output of each node whose last update could not delay client containers. */
   readonly #clientDelayFailures = new Map<string, string>();
   /** The nodes to which the engine has ever given another MAC address than the requested one. */
@@ -184,7 +186,15 @@ export class DockerLinks {
    * Resets all connections between the two nodes, whichever side opened them. Throws ClusterError
    * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
-  async reset({ from, to }: DirectedLink): Promise<void> {
+  reset(link: DirectedLink): Promise<void> {
+    const key = [link.from, link.to].sort().join('>');
+    const reset =
+      this.#resets.get(key) ?? this.#resetNow(link).finally(() => this.#resets.delete(key));
+    this.#resets.set(key, reset);
+    return reset;
+  }
+
+  async #resetNow({ from, to }: DirectedLink): Promise<void> {
     const endpoints = [this.#getNode(from), this.#getNode(to)] as const;
     const { run } = this.#options;
     const subnets = await Promise.all(endpoints.map(({ name }) => run(name, flannelSubnetScript)));
