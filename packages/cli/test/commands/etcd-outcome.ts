@@ -13,7 +13,6 @@ export const emptyOutcome: EtcdOutcome = {
     periods: [],
     faults: {},
     gaps: [],
-    notCovered: [],
     damage: [],
     healedAt: -Infinity,
     runError: undefined,

@@ -2,7 +2,6 @@
 // verified once the target has recovered.
 import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
-import { describeGaps } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
 import { Coverage, nameRound } from './coverage.js';
 import type { Miss } from './coverage.js';
@@ -71,7 +70,6 @@ export type RoundsRun = {
   readonly faults: Readonly<Record<string, number>>;
   /** What the plan left out, and what was planned but had no effect. */
   readonly gaps: readonly Gap[];
-  readonly notCovered: readonly string[];
   /** Describes each file that was corrupted. */
   readonly damage: readonly string[];
   /** When the last fault had been healed, in the time of `periods`, or -Infinity without a fault. */
@@ -84,7 +82,7 @@ export type RoundsRun = {
 export const holdMsMin = 300;
 /** The requests before the first fault take up to a minute at a low rate, which is too long for a rest after each restart. */
 const warmUpMsMax = 10_000;
-/** The reason in `notCovered` for the faults that a longer run would have injected. */
+/** The reason of the gaps for the faults that a longer run would have injected. */
 export const tooShortReason = 'the run was too short';
 export const endedEarlyReason = 'the run ended early';
 
@@ -174,7 +172,6 @@ class Runner {
       (round) => round.step ?? round.faults.map(({ kind }) => kind),
     ))
       faults[name] = (faults[name] ?? 0) + 1;
-    const gaps = this.#listGaps(runError);
     return {
       schedule: { version: 1, rounds: this.#records.map(({ saved }) => saved) },
       injected,
@@ -183,8 +180,7 @@ class Runner {
       situations: [...this.#coverage.situations],
       tookTurns: this.#hasGuessed,
       hasAnomaly: this.#hasAnomaly,
-      gaps,
-      notCovered: describeGaps(gaps),
+      gaps: this.#listGaps(runError),
       damage: this.#damage,
       healedAt: this.#healedAt,
       runError,
@@ -248,7 +244,8 @@ class Runner {
     if (servingSince === undefined || first === undefined || last === undefined) return round;
     const hasRestarted =
       last.injected.faults.some(endsProcesses) || this.#target.hasExitedSince?.(last.period.from);
-    const warmAt = last.period.to + Math.min(warmUpMsMax, first.period.from - servingSince);
+    const { steadySince = last.period.to } = this.#target;
+    const warmAt = steadySince + Math.min(warmUpMsMax, first.period.from - servingSince);
     const restMs = hasRestarted === true ? Math.ceil(warmAt - systemClock.now()) : 0;
     return restMs > round.restMs ? { ...round, restMs } : round;
   }

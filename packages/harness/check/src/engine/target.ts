@@ -58,6 +58,8 @@ export interface Target {
   readonly clients: Clients;
   /** Set if the target is known to have no primary, so that no round can miss it. */
   readonly hasNoPrimary?: boolean;
+  /** Since when, in its last recovery, the target's programs have all run, and no request has failed. */
+  readonly steadySince?: number;
   readonly steps?: Readonly<Record<string, NamedStep>>;
   /**
    * Returns the primary among the `replicas` of a target that is ready, those of all their shards, or none if that

@@ -50,9 +50,9 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   readonly servingSince: number;
   readonly #options: PlanOptions;
   readonly #observer: ProjectObserver;
-  readonly #startedAt = systemClock.now();
   /** The names of the planned rounds that have had their turn. */
   readonly #done = new Set<string>();
+  #startedAt = 0;
   #roundCount = 0;
   #facts: ProjectFacts;
 
@@ -85,8 +85,13 @@ export class FaultPlan implements RoundPlan<RoundSource> {
     return listPlanGaps(this.#facts, this.#options.kinds);
   }
 
-  async *#generate(): AsyncGenerator<Round> {
+  /** Looks at the running project. Call this once before the run. */
+  async prepare(): Promise<void> {
     await Promise.all([this.#observeJobs(), this.#observeData()]);
+  }
+
+  async *#generate(): AsyncGenerator<Round> {
+    this.#startedAt = systemClock.now();
     yield* this.#generatePlanned(listPlannedRounds);
     await this.#observeServers();
     this.#observer.onRandomRounds();

@@ -44,7 +44,9 @@ export type FaultRunOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovered' | 'damage'> & {
+export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'damage'> & {
+  /** What the run did not test, with the reasons. */
+  readonly notCovered: readonly string[];
   readonly seed: number;
   /** The round after which a workload with `isReadRepeatable` showed an anomaly, which ended the run. */
   readonly failedRound?: string | undefined;
@@ -55,6 +57,7 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
+  Pick<FaultReport, 'notCovered'> &
   Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes' | 'lateWriteMs'> & {
     readonly notes: readonly Note[];
     readonly project: ProjectSummary;
@@ -94,25 +97,29 @@ export function prepareFaults(
       return { writers, primaries: await target.findPrimaries(layout.targets) };
     };
     const { writers, primaries } = await observe();
+    await using project = new ProjectRun(service, target, { writers, primaries });
+    const planOptions = { ...options, kinds, corruptFiles, servingSince };
+    const plan = new FaultPlan(layout, planOptions, project.observer);
     const needsBaseline = (isGenerated || schedule !== undefined) && !target.isAnomalous;
-    const baselineError = needsBaseline
-      ? await target.measureBaseline().then(() => undefined, asClusterError)
-      : undefined;
+    // Whatever delays the first fault also prolongs the rest after each restart, so these run at once.
+    const baselineError = await Promise.all([
+      needsBaseline ? target.measureBaseline() : undefined,
+      isGenerated ? plan.prepare() : undefined,
+    ]).then(() => undefined, asClusterError);
     if (baselineError === undefined)
       options.onReady?.(target.usesNodes ? writers : undefined, primaries);
-    await using project = new ProjectRun(service, target, { writers, primaries });
     const planRounds = (): RoundPlan<RoundSource> => {
       if (target.isAnomalous || baselineError) return { first: [] };
       if (schedule !== undefined) return planReplay(schedule);
-      const planOptions = { ...options, kinds, corruptFiles, servingSince };
-      const plan = new FaultPlan(layout, planOptions, project.observer);
       return isGenerated ? plan : { ...planWithoutFaults(timeMs), gaps: plan.gaps };
     };
     const run = await runRounds(target, planRounds(), { ...options, timeMs });
     let runError = baselineError ?? run.runError;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
-    if (isGenerated && Object.keys(run.faults).length === 0 && !target.isAnomalous)
-      runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
+    if (isGenerated && Object.keys(run.faults).length === 0 && !target.isAnomalous) {
+      const [reason] = describeGaps(run.gaps.filter(({ kind }) => kind !== 'left-out'));
+      runError ??= asClusterError(`no fault was injected: ${reason ?? tooShortReason}`);
+    }
     if (runError === undefined && !target.isAnomalous)
       runError = await target.confirmRecovery().then(() => undefined, asClusterError);
     const hasAnomaly = target.isAnomalous;

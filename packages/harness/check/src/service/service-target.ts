@@ -4,7 +4,7 @@ import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit'
 import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
-import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { RecoveryError, toLimit } from '../report/facts.js';
 import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
@@ -99,6 +99,7 @@ export class ServiceTarget implements Target {
   isAnomalyNew = true;
   /** False if the last wait for a recovery did not see it. */
   isRecovered = true;
+  steadySince = 0;
   readonly exits: UnexpectedExits;
   /** When the recovery command was started, and after which faults. */
   readonly manualRecoveries: { readonly at: number; readonly after: string }[] = [];
@@ -416,7 +417,8 @@ export class ServiceTarget implements Target {
   }
 
   async #waitForRecovery(stableMs: number, signal: AbortSignal): Promise<void> {
-    const deadline = systemClock.now() + this.#recoveryMs;
+    const since = systemClock.now();
+    const deadline = since + this.#recoveryMs;
     const clientsSettled = new AbortController();
     setMaxListeners(0, clientsSettled.signal);
     const clientProblems = this.#waitForClients(signal);
@@ -426,9 +428,13 @@ export class ServiceTarget implements Target {
       return systemClock.now();
     });
     const downNodes: string[] = [];
+    const restoredAt = new Map<string, number>();
     const unitProblems = this.#watchedNodes.map(async (node) => {
       const problem = await watchUnits(node, {
-        restore: () => this.#service.restoreUnit(node, this.#recoveryMs, signal),
+        restore: () =>
+          this.#service
+            .restoreUnit(node, this.#recoveryMs, signal)
+            .finally(() => restoredAt.set(node, restoredAt.get(node) ?? systemClock.now())),
         listExits: () => this.#listRequiredExits(node),
         recoveryMs: this.#recoveryMs,
         stableMs,
@@ -446,6 +452,10 @@ export class ServiceTarget implements Target {
         details: downNodes.length === 0 ? {} : { downNodes },
       });
     this.isRecovered = true;
+    this.steadySince = listEndedSince(this.clients, since).reduce(
+      (max, request) => (hasSucceeded(request) ? max : Math.max(max, request.returnedAt ?? max)),
+      this.hasExitedSince(since) ? systemClock.now() : Math.max(...restoredAt.values()),
+    );
     this.#service.endRound?.();
     if ((await settledAt) > deadline)
       this.#limits.set(

@@ -161,13 +161,17 @@ describe('the sequences as steps of a schedule', () => {
   }
 
   it('are all covered after they have passed', async () => {
-    expect(await runSequences({})).toMatchObject({ notCovered: [], violations: [] });
+    expect(await runSequences({})).toMatchObject({ gaps: [], violations: [] });
   });
 
   it('are repeated and then listed if their situation does not arise', async () => {
-    const { notCovered, faults } = await runSequences({ stepsDown: 'at once' });
+    const { gaps, faults } = await runSequences({ stepsDown: 'at once' });
 
-    expect(notCovered).toContain('deposed-leader (n1 stepped down before it could be paused)');
+    expect(gaps).toContainEqual({
+      kind: 'limit',
+      subject: 'deposed-leader',
+      reason: 'n1 stepped down before it could be paused',
+    });
     expect(faults).toMatchObject({ 'deposed-leader': 2, 'lagging-follower': 1 });
   });
 

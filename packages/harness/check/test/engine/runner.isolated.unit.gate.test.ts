@@ -11,6 +11,7 @@ import {
   isolatePrimary,
 } from '../../src/engine/situations.js';
 import type { Target } from '../../src/engine/target.js';
+import { describeGaps } from '../../src/report/facts.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import {
   createBusyClient,
@@ -24,8 +25,11 @@ import { createFakeTarget } from '../support/fake-target.js';
 const isolation = isolatePrimary('partition', 1_000);
 const deny = () => Promise.resolve(false);
 
-function run(target: Target, plan: RoundPlan, options: Partial<RunnerOptions> = {}) {
-  return installFakeClock().settle(runRounds(target, plan, { seed: 1, timeMs: 0, ...options }));
+async function run(target: Target, plan: RoundPlan, options: Partial<RunnerOptions> = {}) {
+  const result = await installFakeClock().settle(
+    runRounds(target, plan, { seed: 1, timeMs: 0, ...options }),
+  );
+  return { ...result, notCovered: describeGaps(result.gaps) };
 }
 
 it('starts a round only when the target is ready, if writes have stalled', async () => {

@@ -54,6 +54,7 @@ async function plan(layout: ServiceLayout, options: Options = {}) {
       },
     },
   );
+  await faultPlan.prepare();
   for await (const round of faultPlan.first) if (rounds.push(round) >= count) break;
   return {
     rounds,
