@@ -75,20 +75,21 @@ export class Coverage {
 
 /** Returns the name by which a plan expects the round: its situation, or else its faults, such as "pause db". */
 export function nameRound(round: Round): string {
-  return describeSituation(round) ?? round.faults.map(describeScheduledFault).join(' + ');
+  // The peers of a cut change when a job completes, but it is still the same round.
+  const faults = round.faults.map(({ peers: _peers, ...fault }) => describeScheduledFault(fault));
+  return describeSituation(round) ?? faults.join(' + ');
 }
 
 /** Returns the gap for a part of the cluster that an injected fault has not reached. */
 export function toReachGap(
   kind: ScheduledKind,
-  { cause, units, message, remedy }: FaultMiss,
-  { unit, nodesByUnit = {} }: Layout,
+  { units, message, remedy }: FaultMiss,
+  { nodesByUnit = {}, isCompose = false }: Layout,
 ): Gap {
-  // A container may belong to any unit. An unknown one, or a unit that the check does not test, may be spared.
-  const isTarget =
-    unit !== undefined &&
-    cause !== 'unknown-container' &&
-    units.some((name) => name in nodesByUnit || name.startsWith('container '));
+  // Outside a Compose project, a container may belong to a unit that the check does not test, or that has no data.
+  const isTarget = units.some(
+    (name) => name in nodesByUnit || (isCompose && name.startsWith('container ')),
+  );
   const subject = `part of a ${kind}`;
   return { kind: isTarget ? 'missed' : 'limit', subject, reason: message, remedy };
 }

@@ -87,8 +87,9 @@ export class RoundExecution {
       scheduledMs = atMs;
       if (isAborted) return;
       await run?.();
+      // A fault that came at the wrong moment is still held in full, because its repetition may be no luckier.
+      if (this.miss === undefined || this.miss.isRepeatable) continue;
       // A replay that leaves out faults must not pass as if the bug were fixed.
-      if (this.miss === undefined || (isReplay && this.miss.isRepeatable)) continue;
       if (isReplay && this.injected.size < faults.length)
         throw new ClusterError(
           'E_FAILED',

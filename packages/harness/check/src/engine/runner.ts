@@ -81,7 +81,7 @@ export type RoundsRun = {
 /** No round starts with less time left than this. */
 export const holdMsMin = 300;
 /** The requests before the first fault take up to a minute at a low rate, which is too long for a rest after each restart. */
-const warmUpMsMax = 10_000;
+export const warmUpMsMax = 10_000;
 /** The reason of the gaps for the faults that a longer run would have injected. */
 export const tooShortReason = 'the run was too short';
 export const endedEarlyReason = 'the run ended early';

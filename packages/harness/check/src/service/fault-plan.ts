@@ -2,6 +2,7 @@
 // addresses. It plans again before each round, because jobs complete and services write their first file late.
 import { systemClock } from '@corral/kit';
 import { nameRound } from '../engine/coverage.js';
+import { warmUpMsMax } from '../engine/runner.js';
 import type { RoundPlan, RoundSource } from '../engine/runner.js';
 import type { Round } from '../engine/schedule.js';
 import type { Gap } from '../report/facts.js';
@@ -52,6 +53,8 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   readonly #observer: ProjectObserver;
   /** The names of the planned rounds that have had their turn. */
   readonly #done = new Set<string>();
+  /** Set once the changes of addresses have begun. No other round may follow them, so none is expected any more. */
+  #isLastPhase = false;
   #startedAt = 0;
   #roundCount = 0;
   #facts: ProjectFacts;
@@ -77,15 +80,17 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   }
 
   get expected(): readonly string[] {
-    const rounds = [...listPlannedRounds(this.#facts), ...listIpChanges(this.#facts)];
-    return [...rounds.map(nameRound), ...this.#listRandomKinds()];
+    const planned = listPlannedRounds(this.#facts)
+      .map(nameRound)
+      .filter((name) => !this.#isLastPhase || this.#done.has(name));
+    return [...planned, ...this.#listRandomKinds(), ...listIpChanges(this.#facts).map(nameRound)];
   }
 
   get gaps(): readonly Gap[] {
     return listPlanGaps(this.#facts, this.#options.kinds);
   }
 
-  /** Looks at the running project. Call this once before the run. */
+  /** Looks at the running project. Call this before the run. */
   async prepare(): Promise<void> {
     await Promise.all([this.#observeJobs(), this.#observeData()]);
   }
@@ -96,9 +101,10 @@ export class FaultPlan implements RoundPlan<RoundSource> {
     await this.#observeServers();
     this.#observer.onRandomRounds();
     yield* this.#generateRandom();
+    await Promise.all([this.prepare(), this.#observeServers()]);
+    yield* this.#generatePlanned(listPlannedRounds);
     // An application that resolves a name only once fails here for good, which would hide any later finding.
-    await this.#observeJobs();
-    await this.#observeServers();
+    this.#isLastPhase = true;
     yield* this.#generatePlanned(listIpChanges);
   }
 
@@ -111,8 +117,8 @@ export class FaultPlan implements RoundPlan<RoundSource> {
       this.#observeConsumers(round, since);
       await this.#observeJobs();
       // The search for data takes time, so it runs only where its result can still add or change a round.
-      if (findNext()?.faults.some(({ kind }) => kind === 'power-loss') !== false)
-        await this.#observeData();
+      const mayMatter = findNext()?.faults.some(({ kind }) => kind === 'power-loss') ?? true;
+      if (mayMatter && !this.#isLastPhase) await this.#observeData();
     }
   }
 
@@ -141,12 +147,13 @@ export class FaultPlan implements RoundPlan<RoundSource> {
     return { ...round, restMs: round.name === undefined ? 0 : restMs };
   }
 
-  /** A time limit must leave room for the changes of addresses. */
+  /** A time limit must leave room for the changes of addresses, their rests, and a repetition of the baseline. */
   #hasTime(): boolean {
     const elapsedMs = systemClock.now() - this.#startedAt;
     const lastRounds = this.later === undefined ? 0 : listIpChanges(this.#facts).length;
-    const roundMs = elapsedMs / Math.max(1, this.#roundCount);
-    const reserveMs = lastRounds === 0 ? 0 : (lastRounds + spareRounds) * roundMs;
+    const baselineMs = this.#startedAt - this.servingSince;
+    const roundMs = elapsedMs / Math.max(1, this.#roundCount) + Math.min(baselineMs, warmUpMsMax);
+    const reserveMs = lastRounds === 0 ? 0 : baselineMs + (lastRounds + spareRounds) * roundMs;
     return elapsedMs + reserveMs < this.#options.forMs;
   }
 

@@ -107,7 +107,7 @@ it('saves a valid schedule if the deadline cuts off the second fault of a round'
 
 it.for([
   ['outside-disk', 'db.service', 'missed'],
-  ['outside-disk', 'container db', 'missed'],
+  ['outside-disk', 'container sidecar', 'limit'],
   ['outside-disk', 'backup.service', 'limit'],
   ['unknown-container', 'container x', 'limit'],
 ] as const)('reports a fault whose reach lacks (%s) %s as %s', async ([cause, unit, kind]) => {
@@ -149,6 +149,28 @@ describe('a fault that finds nothing to hit', () => {
       expect([attempts, gaps.map(({ kind }) => kind)]).toEqual([attemptCount, kinds]);
     },
   );
+});
+
+it('holds a fault in full although the writes had stalled before it', async () => {
+  let lastWrite: ReturnType<typeof createWrite> | undefined;
+  const history = {
+    marks: [],
+    get operations() {
+      return [lastWrite ?? createWrite('w2')];
+    },
+  };
+  const inject = () => {
+    lastWrite = { ...createWrite('w2'), invokedAt: -5_000, returnedAt: -5_000 };
+    return Promise.resolve(undefined);
+  };
+  const heal = () => Promise.resolve((lastWrite = undefined));
+  const faults = [{ kind: 'pause', nodes: ['w1'], atMs: 0, when: 'writing' }] as const;
+
+  const { injected } = await run(createFakeTarget({ clients: [{ history }] }, { inject, heal }), {
+    first: [{ ...toRound(), faults }],
+  });
+
+  expect(injected.map(({ holdMs }) => holdMs)).toEqual([5_000, 5_000]);
 });
 
 it('does not count a round that the deadline has shortened', async () => {

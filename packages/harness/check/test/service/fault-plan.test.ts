@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { nameRound } from '../../src/engine/coverage.js';
 import { resolveRoles, toFaultSpecs } from '../../src/engine/layout.js';
 import { readSchedule, requireMatchingLayout } from '../../src/engine/parse-schedule.js';
-import { describeSituation } from '../../src/engine/schedule.js';
+import { describeScheduledFault, describeSituation } from '../../src/engine/schedule.js';
 import type { Round } from '../../src/engine/schedule.js';
 import {
   defaultServiceFaults,
@@ -91,6 +91,23 @@ describe('a default check', () => {
     expect(expected.filter((name) => !supplied.includes(name))).toEqual([]);
   });
 
+  it.for(['listDataNodes', 'listJobs'] as const)(
+    'expects only rounds that it supplies, whenever %s gains a node',
+    async (query) => {
+      for (let changeAt = 1; changeAt < 30; changeAt += 1) {
+        let queries = 0;
+        const { rounds, faults, expected } = await plan(toProjectLayout(['a*2', 'b', 'c']), {
+          servers: ['b', 'c'],
+          [query]: () => Promise.resolve((queries += 1) > changeAt ? ['a-1'] : []),
+        });
+
+        const supplied = [...rounds.map(nameRound), ...faults.map(({ kind }) => kind)];
+        expect(expected.filter((name) => !supplied.includes(name))).toEqual([]);
+        expect(rounds.slice(-2).map(nameRound)).toEqual(['ip-change b', 'ip-change c']);
+      }
+    },
+  );
+
   it('gives a single service its situations, and then the failures of a replica and of all', async () => {
     const { planned } = await plan(replicated, { primaries: ['w1'], data: replicated.targets });
 
@@ -138,7 +155,7 @@ describe('the failures of single services', () => {
   it('cut each service off from all others, and kill nodes if units must not be killed', async () => {
     const { rounds } = await plan(toProjectLayout(['a', 'b*2']), { kinds: ['kill', 'partition'] });
 
-    expect(rounds.slice(0, 5).map(nameRound)).toEqual([
+    expect(rounds.slice(0, 5).flatMap(({ faults }) => faults.map(describeScheduledFault))).toEqual([
       'kill a',
       'partition a -x- b-1,b-2',
       'kill b-1',
@@ -305,6 +322,11 @@ describe('the changes of addresses', () => {
     const { faults } = await plan(layout, { servers: ['web'], count: 200 });
 
     expect(faults.map(({ kind }) => kind)).not.toContain('ip-change');
+  });
+
+  it('need a second container that keeps running, as a partition does', () => {
+    for (const kind of ['ip-change', 'partition'] as const)
+      expect(() => requireAvailable(kind, toProjectLayout(['app']))).toThrow('one container');
   });
 
   it('need a Compose project', () => {

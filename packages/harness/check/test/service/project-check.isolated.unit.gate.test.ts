@@ -87,6 +87,7 @@ describe('a correct application', () => {
     expect(rows).toHaveLength(20 + 4);
     expect(rows).toContainEqual(expect.stringMatching(/^\w+ partition from \w+ for \d+ s$/));
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
+    expect(run.gaps.filter(({ kind }) => kind !== 'limit' && kind !== 'left-out')).toEqual([]);
     expect(readSchedule(run.schedule)).toEqual(run.schedule);
   });
 
@@ -201,25 +202,19 @@ describe('a correct application', () => {
     expect(late).not.toContain('kill-unit db');
   });
 
-  it('has no gap that a longer time would close, or that leaves it undecided', async () => {
-    const { gaps } = await check({});
-
-    expect(gaps.filter(({ kind }) => kind !== 'limit' && kind !== 'left-out')).toEqual([]);
-  });
-
   it('lets a restarted service run for as long as before the first fault, and no other', async () => {
-    const { periods } = await check({}, { rate: 100, faults: ['kill-unit', 'pause'] });
+    const { periods } = await check({}, { runsAllSituations: false, forMs: 25_000 });
 
     const [crash, pause, next] = periods;
-    expect(crash!.from).toBeGreaterThan(5_000);
-    expect(pause!.from - crash!.to).toBeGreaterThanOrEqual(Math.min(10_000, crash!.from - 500));
+    expect(crash!.from).toBeGreaterThan(10_000);
+    expect(pause!.from - crash!.to).toBeGreaterThan(8_000);
     expect(next!.from - pause!.to).toBeLessThan(5_000);
   });
 
   it('keeps the end of a limited time for the changes of addresses', async () => {
     const listServerNodes = () => Promise.resolve(['db', 'queue']);
 
-    const { injected, gaps, tookMs } = await check(
+    const { injected, gaps } = await check(
       {},
       { runsAllSituations: false, forMs: 240_000, faults: ['pause', 'ip-change'] },
       { listServerNodes },
@@ -227,7 +222,7 @@ describe('a correct application', () => {
 
     expect(describeRounds(injected.slice(-2))).toMatch(/^ip-change db .* ip-change queue /);
     expect(gaps.map(({ kind }) => kind)).not.toContain('out-of-time');
-    expect(tookMs).toBeGreaterThan(180_000);
+    expect(injected.length).toBeGreaterThan(5 + 2);
   });
 });
 

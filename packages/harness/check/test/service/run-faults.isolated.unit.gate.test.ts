@@ -72,7 +72,7 @@ it('ends the last round when the time is up, and lists the rounds that the time 
   expect(periods.at(-1)?.to).toBe(40_500);
   expect(gaps.flatMap(({ kind, subject }) => (kind === 'out-of-time' ? subject : []))).toEqual([
     'isolated-primary',
-    'partition w1,w2,w3 -x- n1',
+    'partition w1,w2,w3 -x- the others',
   ]);
 });
 

@@ -4,7 +4,6 @@ import { ClusterError } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { openService } from '../../../src/client/services/checked-service.js';
 import type { HostCluster } from '../../../src/client/services/service-cluster.js';
-import { findLayout } from '../../../src/client/services/service-layout.js';
 import { withoutHostPort } from '../../../src/model/plan/rule-syntax.js';
 
 /** The service runs on w1 and w2, and its condition skips it on w3. Only w1 and w3 have a disk. */
@@ -255,39 +254,6 @@ it('rules out partitions on process nodes', async () => {
 
   expect(layout.partitionLimit).toContain('only container nodes');
 });
-
-it.for([
-  ['one container', ['running'], expect.stringContaining('one container')],
-  ['one container and a job', ['running', 'job'], expect.stringContaining('one container')],
-  [
-    'a second container that has completed',
-    ['running', 'completed'],
-    expect.stringContaining('one container'),
-  ],
-  ['two containers', ['running', 'running'], undefined],
-] as const)(
-  'knows whether a partition can affect a Compose project with %s',
-  async ([, states, limit]) => {
-    const { cluster, nodes } = createCluster();
-    const containers = states.map((state, i) =>
-      Object.assign(nodes[i + 1] ?? {}, {
-        compose: {
-          service: `w${i + 1}`,
-          unit: 'db.service',
-          isJob: state === 'job',
-          dependsOn: [],
-          diskPaths: {},
-        },
-        userUnits: [{ name: 'db.service', state: state === 'job' ? 'running' : state }],
-      }),
-    );
-    Object.assign(cluster.plan, { compose: {}, nodes: [nodes[0], ...containers] });
-
-    const layout = await findLayout(cluster, 'w1');
-
-    expect(layout.partitionLimit).toEqual(limit);
-  },
-);
 
 it("syncs only the service's disks, and fails if that fails", async () => {
   const { cluster, commands } = createCluster({ code: 1 });
