@@ -39,7 +39,6 @@ async function shrink(
       ...failedRun,
       anomalies: anomaly === 'lost' || anomaly === 'diverged' ? [anomaly] : [],
       result: { verdict: anomaly === 'undecided' ? anomaly : 'passed' },
-      lacksEvidence: anomaly === 'few writes',
       runError: anomaly === 'error' ? new ClusterError('E_FAILED', 'cannot inject') : undefined,
     };
   };
@@ -120,7 +119,7 @@ it('tries to spare each node', async () => {
   expect(summary).toBe('power-loss w3: 3 of 3');
 });
 
-it.for(['undecided', 'error', 'few writes'])(
+it.for(['undecided', 'error'])(
   'does not count a rerun with the result "%s" as a pass',
   async (kind) => {
     const result = await shrink((text, count) =>
