@@ -1,4 +1,5 @@
-// The `power-loss` fault crashes a node without notice to its peers, and loses the writes that its programs had not synced to disk.
+// The `power-loss` fault crashes a node without notice to its peers, and loses the writes that its programs had
+// not synced to disk.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 /** If `seed` is omitted, the daemon picks one. It records that seed in the fault if a simulated disk uses it. */

@@ -1,5 +1,8 @@
+import type { Engine } from '@corral/images/engine';
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '../../../../src/model/errors.js';
+import type { ComposeContainer } from '../../../../src/model/plan/compose-plan.js';
+import { recoverPlans } from '../../../../src/nodes/docker/engine/cluster-resources.js';
 import {
   clusterFilter,
   resourceName,
@@ -21,6 +24,20 @@ describe('cluster labels', () => {
     const nodes = plan.nodes.map((node) => nodeLabels(key, node)).reverse();
 
     expect(planFromLabels(networkLabels(key, plan), nodes)).toEqual(plan);
+  });
+
+  it("yield to the address that an `ip-change` gave a node's container", async () => {
+    const node = { ...plan.nodes[3]!, compose: { service: 'db' } as ComposeContainer };
+    const Networks = { net: { IPAMConfig: { IPv4Address: '10.212.14.100' } } };
+    const docker = {
+      listNetworks: () => Promise.resolve([{ Name: 'net', Labels: networkLabels(key, plan) }]),
+      listContainers: () =>
+        Promise.resolve([{ Labels: nodeLabels(key, node), NetworkSettings: { Networks } }]),
+    };
+
+    const [restored] = await recoverPlans({ docker } as unknown as Engine, key.home);
+
+    expect(restored?.nodes).toMatchObject([{ name: 'w1', address: '10.212.14.100' }]);
   });
 
   it('of the discovery container add no node to the restored plan', () => {
