@@ -13,7 +13,7 @@ export { prepareFaults } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
 export { defaultServiceFaults, serviceFaultKinds } from '../service/fault-kinds.js';
 export type { ServiceLayout } from '../service/project.js';
-export type { RunningWorkload } from '../service/node-readiness.js';
+export type { RunningWorkload } from '../workload/service-workload.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
 export type { CheckedService } from '../service/workload-source.js';

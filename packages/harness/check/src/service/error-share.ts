@@ -3,7 +3,7 @@
 // Errors come in bursts, so requests are not independent. The test therefore counts the blocks of ten consecutive
 // requests that have a failure, and compares the two counts with Fisher's exact test. With a second window as the
 // confirmation, an application that always fails 1% of its requests, alone or in bursts, is called worse in less than
-// 0.2% of the checks. One that goes from 0 to 2% is found in more than 90%, and from 0 to 5% in more than 99.9%.
+// 0.2% of the comparisons. One that goes from 0 to 2% is found in more than 90%, and from 0 to 5% in more than 99.9%.
 
 /** Whether each request has failed, in the order in which the requests ended. */
 export type Outcomes = readonly boolean[];
@@ -17,6 +17,7 @@ const blockSize = 10;
 const significance = { suspicion: 0.05, proof: 0.01 };
 /** A window with this many failed blocks need not be full, if it is worse than the baseline. */
 const decisiveBlocks = 25;
+const saturation = 0.8;
 /** Errors are lasting if most parts of a window have some. */
 const spread = { parts: 10, failedMin: 6 };
 
@@ -29,6 +30,13 @@ export function isComplete(window: Outcomes, baseline?: Outcomes): boolean {
   if (endsClean(window) || (window.length >= windowCount && window.at(-1) === false)) return true;
   const hasManyFailures = countFailedBlocks(window, blockSize) >= decisiveBlocks;
   return baseline !== undefined && hasManyFailures && isWorse(window, baseline);
+}
+
+/** Whether so many blocks have a failure that a worse window could hardly have more. */
+export function isSaturated(baseline: Outcomes): boolean {
+  return (
+    countFailedBlocks(baseline, blockSize) > saturation * Math.ceil(baseline.length / blockSize)
+  );
 }
 
 /** Whether a few requests give a reason to measure a window. */

@@ -12,11 +12,8 @@ import {
 import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
-import type { ServiceWorkload } from '../workload/service-workload.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import { waitForNode } from './overtime.js';
-
-export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> &
-  Partial<Pick<ServiceWorkload, 'isHalted'>> & { readonly failures?: readonly string[] };
 
 /** How long the nodes get to respond before the first fault. */
 const firstResponseMs = 10_000;

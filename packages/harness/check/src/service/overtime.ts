@@ -4,12 +4,7 @@ import { hasErrorCode, systemClock } from '@corral/kit';
 import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
-import type { ServiceWorkload } from '../workload/service-workload.js';
-
-type ObservedWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> & {
-  readonly isHalted?: boolean;
-  readonly failures?: readonly string[];
-};
+import type { RunningWorkload } from '../workload/service-workload.js';
 
 const pollIntervalMs = 100;
 /** A workload of etcd gets the time for this many requests per write, because it also reads. */
@@ -18,7 +13,7 @@ const streakLength = 10;
 
 /** Like `workload.progress`, but continues after `withinMs` until requests keep failing on every node. */
 export async function waitForWrites(
-  workload: ObservedWorkload,
+  workload: RunningWorkload,
   count: number,
   withinMs: number,
   signal: AbortSignal,
@@ -52,7 +47,7 @@ export async function waitForWrites(
  * Describes the errors if several requests fail even after `withinMs`.
  */
 export async function waitForStreak(
-  workloads: readonly ObservedWorkload[],
+  workloads: readonly RunningWorkload[],
   withinMs: number,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -78,7 +73,7 @@ export async function waitForStreak(
  * must be true after the node has acknowledged a write.
  */
 export async function waitForNode(
-  workloads: readonly ObservedWorkload[],
+  workloads: readonly RunningWorkload[],
   node: string,
   isReady: () => boolean | Promise<boolean>,
   withinMs: number,
@@ -102,7 +97,7 @@ export async function waitForNode(
  * connections explain. Each client may have two of those. It is also true if no more requests can be expected.
  */
 function keepsFailing(
-  workload: ObservedWorkload,
+  workload: RunningWorkload,
   node: string | undefined,
   since: number,
   deadline: number,

@@ -5,7 +5,7 @@ import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
-import type { RunningWorkload } from './node-readiness.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 
 export type ReadSample = {
   readonly invokedAt: number;

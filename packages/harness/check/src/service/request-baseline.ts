@@ -2,6 +2,7 @@
 import { systemClock } from '@corral/kit';
 import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
 import { eventually } from '../engine/waits.js';
+import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
 import { probe } from '../workload/service-workload.js';
 import {
@@ -9,12 +10,13 @@ import {
   endsClean,
   isComplete,
   isLastinglyWorse,
+  isSaturated,
   isSuspicious,
   isWorse,
   windowCount,
 } from './error-share.js';
 import type { Outcomes } from './error-share.js';
-import type { RunningWorkload } from './node-readiness.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 
 /** A window ends after this time, even if a slow application has not served enough requests. */
 const windowMsMax = 60_000;
@@ -24,6 +26,8 @@ const sample = { count: 150, msMax: 1_000 };
 export class RequestBaseline {
   readonly #workloads: readonly RunningWorkload[];
   #baseline: Outcomes = [];
+  /** The last window that was no worse. A baseline that was unusually good would otherwise make every sample suspicious. */
+  #accepted: Outcomes = [];
   /** Set if only some nodes take writes. The roles then decide the share of failures, so only the writers count. */
   #countsOnlyWriters = false;
   #recoveredAt = 0;
@@ -40,6 +44,13 @@ export class RequestBaseline {
 
   get gaps(): readonly Gap[] {
     const { length } = this.#baseline;
+    if (isSaturated(this.#baseline))
+      return [
+        toLimit(
+          'a higher share of errors',
+          `${describeShare(this.#baseline)} failed even before the first fault`,
+        ),
+      ];
     if (length === 0 || length >= cleanCount) return [];
     return [
       {
@@ -73,7 +84,7 @@ export class RequestBaseline {
     // Requests that hang keep the sample small, and fail only later.
     if (!(await eventually(isTaken, Math.max(0, since + sample.msMax - systemClock.now()), signal)))
       for (const workload of this.#workloads) await workload[probe].waitForCalls?.();
-    return isSuspicious(this.#listOutcomes(since), this.#baseline);
+    return isSuspicious(this.#listOutcomes(since), [...this.#baseline, ...this.#accepted]);
   }
 
   /** Describes the failures if they are more frequent than in the baseline, and still are after `recoveryMs`. */
@@ -87,8 +98,7 @@ export class RequestBaseline {
     let previous = await this.#hurry(observeWindow);
     if (hasEnded()) return undefined;
     if (!isWorse(previous, baseline)) {
-      // A baseline that was unusually good would otherwise raise the same suspicion after every round.
-      this.#baseline = [...baseline, ...previous];
+      this.#accepted = previous;
       return undefined;
     }
     await this.#observe(hasEnded, Math.max(0, deadline - systemClock.now()), signal);

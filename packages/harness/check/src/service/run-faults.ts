@@ -17,7 +17,7 @@ import { defaultServiceFaults, listAvailableKinds, requireAvailable } from './fa
 import type { ServiceFaultKind } from './fault-kinds.js';
 import { FaultPlan } from './fault-plan.js';
 import type { PlanOptions } from './fault-plan.js';
-import type { RunningWorkload } from './node-readiness.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import { ProjectRun } from './project-run.js';
 import type { ProjectSummary } from './project-run.js';
 import { ServiceTarget } from './service-target.js';

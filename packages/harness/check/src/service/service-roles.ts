@@ -16,7 +16,7 @@ import { eventually, hold } from '../engine/waits.js';
 import { callService, reject } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import { haveWritesMoved } from './moved-writes.js';
-import type { RunningWorkload } from './node-readiness.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import { listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 

@@ -12,10 +12,11 @@ import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
+import { isSaturated } from './error-share.js';
 import { describeTimeout, waitForRecovery } from './recovery-wait.js';
 import type { RecoveryHost, RecoveryOptions } from './recovery-wait.js';
 import { NodeReadiness } from './node-readiness.js';
-import type { RunningWorkload } from './node-readiness.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import { waitForNode, waitForStreak, waitForWrites } from './overtime.js';
 import { hasOtherServices, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
@@ -210,7 +211,9 @@ export class ServiceTarget implements Target {
     return this.#wait(this.#signal, async (signal) => {
       const outcomes = await this.#baseline.measure(!usesAllNodes, signal);
       const successes = outcomes.filter((hasFailed) => !hasFailed).length;
-      if (successes < Math.min(baselineSuccessesMin, outcomes.length / 2))
+      // A client's requests may fail by design, for example on the wrong shard.
+      const areProbesFailing = this.layout.isProbed === true && isSaturated(outcomes);
+      if (areProbesFailing || successes < Math.min(baselineSuccessesMin, outcomes.length / 2))
         throw this.#toError('not-recovered', `${describeShare(outcomes)} failed${this.#lastError}`);
       this.#baseline.startSample();
     });

@@ -70,6 +70,10 @@ export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 
 /** The key of a workload's probe. It is a symbol, because the probe is not part of the public API. */
 export const probe = Symbol('probe');
 
+/** What a schedule of faults needs from any workload, including one of etcd. */
+export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> &
+  Partial<Pick<ServiceWorkload, 'isHalted' | 'failures'>>;
+
 export abstract class ServiceWorkload {
   protected readonly pace: WritePace;
   readonly #options: ResolvedClientOptions;

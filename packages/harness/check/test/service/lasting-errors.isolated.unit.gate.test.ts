@@ -115,6 +115,20 @@ describe('the share of failed requests', () => {
     expect(runError).toBeUndefined();
   });
 
+  it('is still compared with the time before the first fault if it grows with each one', async () => {
+    const rounds = replay(...Array.from({ length: 5 }, () => toRound('kill db')));
+
+    const { runError } = await check(({ hit }) => 0.007 * hit.length, rounds);
+
+    expect(runError?.message).toMatch(/still fail, but 0 of 5\d\d requests did before/);
+  });
+
+  it('is a gap if too many requests fail before the first fault to compare it', async () => {
+    const { notCovered } = await check(() => 0.3);
+
+    expect(notCovered.join()).toMatch(/\d+ of \d+ requests failed even before the first fault/);
+  });
+
   it('is a gap if too few requests are sent to measure it', async () => {
     const { runError, notCovered } = await check(() => 0, { rate: 2 });
 

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '@corral/kit';
 import { afterEach, expect, it, vi } from 'vitest';
-import type { RunningWorkload } from '../../src/service/node-readiness.js';
+import type { RunningWorkload } from '../../src/workload/service-workload.js';
 import { ReadSampler } from '../../src/service/read-sampler.js';
 import { probe } from '../../src/workload/service-workload.js';
 
