@@ -3,7 +3,7 @@
 // versions between operations.
 import type { Operation, KeyVersion } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
-import { isProgress } from '../engine/traffic.js';
+import { isProgress } from './progress.js';
 
 const failuresMax = 20;
 

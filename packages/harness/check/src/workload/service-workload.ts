@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import type { History, Operation, Outcome } from '@corral/history-checker';
 import { ClusterError, backoff, errorMessage, systemClock } from '@corral/kit';
-import { nameRequests } from '../engine/traffic.js';
+import { nameRequests } from './progress.js';
 import { listEventsSince } from './cluster-events.js';
 import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';

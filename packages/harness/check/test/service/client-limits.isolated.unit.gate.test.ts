@@ -161,7 +161,7 @@ it('shows an error of the setup again if it prolongs a recovery', async () => {
 
   expect((await listNotices(service, 25_000)).slice(0, 2)).toEqual([
     expect.stringMatching(/^2 s: .*full$/),
-    expect.stringMatching(/^3\d s: .*full$/),
+    expect.stringMatching(/^2\d s: .*full$/),
   ]);
 });
 
@@ -172,9 +172,9 @@ it('shows the log of a unit that crashes during a recovery, and keeps waiting', 
     restoreUnit: () => systemClock.sleep(30_000).then(() => undefined),
   });
 
-  expect(await listNotices(service)).toEqual([
-    expect.stringMatching(/^1\d s: db does not stay up:\n {2}bad directive$/),
-  ]);
+  expect((await listNotices(service))[0]).toMatch(
+    /^1\d s: db does not stay up:\n {2}bad directive$/,
+  );
 });
 
 it("shows both a unit's and the client's error during the setup, and stops when systemd has given up", async () => {

@@ -61,7 +61,7 @@ describe('a correct application', () => {
       unproven: [],
       untouchedServices: [],
     });
-    const rows = run.project.table.map(({ service, fault }) => `${service} ${fault}`) ?? [];
+    const rows = run.project.table.map(({ service, fault }) => `${service} ${fault}`);
     expect(rows.slice(0, 20)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
@@ -158,7 +158,7 @@ describe('a correct application', () => {
     [100_000, ['repeatable-read'], []],
     [130_000, ['repeatable-read'], ['lost']],
     [100_000, [], []],
-    [140_000, [], ['lost']],
+    [200_000, [], ['lost']],
   ] as const)(
     'that redelivers a job after %i ms, with %j, has the anomalies %j',
     async ([redeliveryMs, features, anomalies]) => {

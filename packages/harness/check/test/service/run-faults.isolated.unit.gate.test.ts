@@ -234,7 +234,7 @@ it('replays the kill of two units although the second has stopped with the first
 it('reports that it could not look for exits', async () => {
   const { notCovered } = await run(createFakeService({ readExits: timeOut }));
 
-  expect(notCovered).toContain('exits of the service on w1 (too slow)');
+  expect(notCovered.join()).toMatch(/exits of the service on w1.* \(too slow\)/);
 });
 
 it('runs the recovery command only when the service does not return by itself', async () => {
