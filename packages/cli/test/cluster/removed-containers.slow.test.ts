@@ -77,7 +77,7 @@ describe.runIf(await hasDocker())('a container cluster', () => {
     expect((await measure('down')) - emptyMiB).toBeGreaterThan(45);
 
     await run('corral up --compose compose.yaml');
-    await run(`${inDb} ls /own/data /shared/data`);
+    await run(`${inDb} ls /own/data /shared/data /data`);
 
     await run('corral exec db -- docker kill db && corral start');
     await run(`${inDb} ls /own/data`);

@@ -1,13 +1,15 @@
 // Measures the space that a cluster's containers and volumes take on Docker's host. Docker's own report is of no use
 // for the volumes: it scans those of all projects, and counts the sparse file of an empty disk in full.
+import { basename } from 'node:path';
 import type Docker from 'dockerode';
 import { findNodeImage } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { listSharedDisks } from '../../model/plan/compose-data.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { leafCgroupWrapper } from './container/node-container.js';
-import { toVolumeMount } from './container/node-volumes.js';
+import { listNodeVolumes, toVolumeMount } from './container/node-volumes.js';
 import { listVolumes } from './engine/cluster-resources.js';
 import { diskFilesDir, runInSidecar } from './engine/disk-tool.js';
 import { clusterFilter, nodeLabel } from './engine/labels.js';
@@ -38,10 +40,10 @@ export async function measureData(
   if (layerSizes.some((bytes) => bytes < 0)) throw sizeError('Docker cannot measure a container');
   const [volumeSizes, diskSizes] = await Promise.all([
     measureVolumes(engine, key, volumes, containers[0]?.ImageID),
-    Promise.all(containers.map((container) => measureMountedDisks(engine, plan, container))),
+    Promise.all(containers.map((container) => measureMountedDisks(engine, key, plan, container))),
   ]);
   // The file behind a disk lacks the data that is not synced yet, and the disk does not count deleted files.
-  for (const [name, bytes] of diskSizes.filter((size) => size !== undefined))
+  for (const [name, bytes] of diskSizes.flat().filter(([volume]) => volumeSizes.has(volume)))
     volumeSizes.set(name, Math.max(bytes, volumeSizes.get(name) ?? 0));
   return sum([...layerSizes, ...volumeSizes.values()]);
 }
@@ -72,20 +74,34 @@ async function measureVolumes(
   return new Map(lines.map(([, kibibytes, name = '']) => [name, Number(kibibytes) * 1024]));
 }
 
-/** Returns the volume behind a running node's disks with their used bytes, or undefined if the node cannot tell. */
+/** Returns the volumes behind a running node's disks with their used bytes, as far as the node can tell. */
 async function measureMountedDisks(
   engine: Engine,
+  key: ClusterKey,
   plan: ClusterPlan,
-  { Id: id, State: state, Labels: labels, Mounts: mounts }: Docker.ContainerInfo,
-): Promise<readonly [string, number] | undefined> {
+  { Id: id, State: state, Labels: labels }: Docker.ContainerInfo,
+): Promise<readonly (readonly [string, number])[]> {
   const node = plan.nodes.find(({ name }) => name === labels[nodeLabel]);
-  const volume = mounts.find(({ Destination: path }) => path === diskFilesDir)?.Name;
-  if (state !== 'running' || node === undefined || volume === undefined) return undefined;
-  const paths = selectRules(plan.disk, node).map(({ path }) => path);
-  const args = [leafCgroupWrapper, 'df', '-B1', '--output=used', ...paths];
-  const signal = AbortSignal.timeout(diskQueryTimeoutMs);
-  const result = await execInContainer(engine, id, args, undefined, signal).catch(() => undefined);
-  return result && [volume, sum((result.stdout.match(/\d+/g) ?? []).map(Number))];
+  if (state !== 'running' || node === undefined) return [];
+  const sizes = listNodeVolumes({ key, plan, node }).map(async ({ name, path, isShared }) => {
+    const disks = isShared
+      ? listSharedDisks(plan, node).filter((disk) => basename(disk.path) === basename(path))
+      : selectRules(path === diskFilesDir ? plan.disk : undefined, node);
+    if (disks.length === 0) return [];
+    const args = [
+      leafCgroupWrapper,
+      'df',
+      '-B1',
+      '--output=used',
+      ...disks.map((disk) => disk.path),
+    ];
+    const signal = AbortSignal.timeout(diskQueryTimeoutMs);
+    const result = await execInContainer(engine, id, args, undefined, signal).catch(
+      () => undefined,
+    );
+    return [[name, sum((result?.stdout.match(/\d+/g) ?? []).map(Number))] as const];
+  });
+  return (await Promise.all(sizes)).flat();
 }
 
 function sum(numbers: readonly number[]): number {
