@@ -420,7 +420,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     );
 
     expect(output).toContain('targets: db; not covered: ui');
-    expect(output).toMatch(/^PASS[^]*warning +ui: not among.*\n warning +db: port 53\/udp/m);
+    expect(output).toMatch(/^PASS[^]*warning +db: port 53\/udp/m);
     expect(readFileSync(join(dir, 'results/repro.sh'), 'utf8')).toMatch(
       /marker=db.json[^]*PROFILES=full[^]* --compose db.json /,
     );

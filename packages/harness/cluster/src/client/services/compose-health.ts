@@ -35,9 +35,10 @@ export async function confirmUnhealthy(
   for (;;) {
     const { Running: isRunning, Health: health } = await readState(cluster, node);
     if (!isRunning || health.Status === 'healthy') return [];
-    const { End: end = '', ExitCode: code, Output: output = '' } = health.Log?.at(-1) ?? {};
+    const { End: end = '', ExitCode: code = 0, Output: output = '' } = health.Log?.at(-1) ?? {};
     if (systemClock.now() >= deadline) {
-      if (health.FailingStreak === 0) return [];
+      // The checks that fail during `start_period` are not part of the streak.
+      if (health.FailingStreak === 0 && code === 0) return [];
       knownEnd ??= end;
       const quote = escapeControls(truncateAtWord(output.trim(), outputLengthMax));
       if (health.Status === 'unhealthy' && end !== knownEnd)

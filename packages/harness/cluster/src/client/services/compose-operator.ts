@@ -9,7 +9,7 @@ import {
   recoveryTimeoutMs,
 } from '@corral/check/service';
 import type { ServiceLayout } from '@corral/check/service';
-import { errorMessage } from '@corral/kit';
+import { ClusterError } from '@corral/kit';
 import { listDependencies } from '../../model/plan/compose-order.js';
 import { forgetRestartsScript } from '../../model/plan/compose-restart.js';
 import type { UserUnit } from '../../model/status/status.js';
@@ -26,8 +26,6 @@ type WaitOptions = {
 const dependencyPollMs = 500;
 /** Docker's delays before fewer restarts than this add up to less than a second. */
 const delayedRestartsMin = 4;
-/** The errors of a kill that comes between two runs of its container. */
-const betweenRunsPattern = /found no process|has just exited/;
 
 export class ComposeOperator implements Operator {
   readonly attemptMs = confirmationMs;
@@ -164,7 +162,7 @@ export class ComposeOperator implements Operator {
     // The kill itself reports a node that is down.
     await Promise.allSettled(nodes.map((node) => this.#run(forgetRestartsScript, node)));
     return kill().catch((error: unknown) => {
-      if (betweenRunsPattern.test(errorMessage(error))) return undefined;
+      if (error instanceof ClusterError && 'isUnitDown' in error.details) return undefined;
       throw error;
     });
   }

@@ -1,6 +1,6 @@
 // What a `CheckedService` knows only about the containers of a Compose project.
 import { listNodes } from '@corral/check/service';
-import type { CheckedService, Note, ServiceLayout } from '@corral/check/service';
+import type { CheckedService, Note } from '@corral/check/service';
 import { listDependencies } from '../../model/plan/compose-order.js';
 import { listServerNodes } from './compose-connections.js';
 import { ComposeData } from './compose-data.js';
@@ -15,11 +15,6 @@ export function toComposeService(
   states: ComposeStates,
   operator: ComposeOperator,
 ): CheckedService {
-  const listWarnings = (): readonly string[] => {
-    const similar = listSimilarNodes(service.layout, states).filter((node) => !states.isJob(node));
-    const text = `${similar.join(', ')}: not among the targets, despite the same image; name every service that holds the data with --unit`;
-    return [...(similar.length === 0 ? [] : [text]), ...(cluster.plan.compose?.warnings ?? [])];
-  };
   const services = service.layout.services.map((other) => {
     const [node = ''] = other.nodes;
     const dependencies = listDependencies(cluster.plan.nodes, node).map((use) => use.node);
@@ -58,20 +53,9 @@ export function toComposeService(
     listNotes: () => [
       ...toNote('operator-start', [...operator.startedNodes]),
       ...toNote('completed', states.lateJobs),
-      ...listWarnings().map((text): Note => ({ kind: 'warning', text })),
+      ...(cluster.plan.compose?.warnings ?? []).map((text): Note => ({ kind: 'warning', text })),
     ],
   };
-}
-
-/** The user's choice of the targets may have missed a replica that starts with another command. */
-function listSimilarNodes(
-  { targets, services }: ServiceLayout,
-  states: ComposeStates,
-): readonly string[] {
-  const images = targets.map((node) => states.getContainer(node).image);
-  return listNodes(services).filter(
-    (node) => !targets.includes(node) && images.includes(states.getContainer(node).image),
-  );
 }
 
 function toNote(kind: 'operator-start' | 'completed', names: readonly string[]): readonly Note[] {

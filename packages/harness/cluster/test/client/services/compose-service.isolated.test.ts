@@ -204,7 +204,10 @@ it('skips the restart delay only of a container that has kept exiting, and has n
 
 it('counts a kill between two runs of a container only if its policy restarts it', async () => {
   const { cluster, inject } = await openProject({ web: 'always' });
-  cluster.inject = () => Promise.reject(new Error('found no process or container of that unit'));
+  cluster.inject = () =>
+    Promise.reject(
+      new ClusterError('E_FAILED', 'found no process', { details: { isUnitDown: true } }),
+    );
 
   expect(await inject({ kind: 'kill', node: 'web', unit: 'web.service' })).toEqual([]);
   await expect(inject({ kind: 'kill', node: 'db', unit: 'db.service' })).rejects.toThrow(
@@ -213,11 +216,24 @@ it('counts a kill between two runs of a container only if its policy restarts it
 });
 
 it.for([
-  ['fails its next check too', 'unhealthy', 3, [expect.stringMatching(/^web was .* 1: no task$/)]],
-  ['passes its next check, long after the limit', 'healthy', 0, []],
+  [
+    'fails throughout its start period',
+    'starting',
+    'unhealthy',
+    3,
+    [expect.stringContaining('web was')],
+  ],
+  [
+    'fails its next check too',
+    'unhealthy',
+    'unhealthy',
+    3,
+    [expect.stringMatching(/^web was .* 1: no task$/)],
+  ],
+  ['passes its next check, long after the limit', 'unhealthy', 'healthy', 0, []],
 ] as const)(
   'confirms the state of an unhealthy container that %s',
-  async ([, next, streak, expected]) => {
+  async ([, first, next, streak, expected]) => {
     const { cluster, service, inject, clock, unitOf } = await openProject();
     unitOf('seed').health = 'unhealthy';
     expect(await service.findUnhealthy?.(0)).toEqual([]);
@@ -227,8 +243,8 @@ it.for([
       const isLate = clock.now() >= 30_000;
       const Log = [{ End: String(isLate), ExitCode: 1, Output: 'no task\n' }];
       const Health = {
-        Status: isLate ? next : 'unhealthy',
-        FailingStreak: isLate ? streak : 2,
+        Status: isLate ? next : first,
+        FailingStreak: isLate ? streak : Number(first === 'unhealthy'),
         Log,
       };
       return Promise.resolve({

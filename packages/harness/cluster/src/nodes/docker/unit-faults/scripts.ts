@@ -17,6 +17,9 @@ list_pids() {
 all_in_state() { states=$1; shift; ! ps -L -o state= -p "$*" | grep -q "[^$states]"; }
 resume() { kill -CONT $(list_pids "$(cat "$paused/$1")" | tac) 2>/dev/null; rm -f "$paused/$1"; }`;
 
+/** The exit code of `pauseScript` and `killScript` if the unit has exited since it was listed. */
+export const unitDownCode = 75;
+
 /**
  * A script that sends SIGSTOP to all processes of a unit and of its containers. Its arguments are the unit's
  * name, invocation ID and cgroup, and the IDs of the containers. It repeats until all processes are stopped
@@ -30,7 +33,7 @@ paths=$([ -z "$cgroup" ] || printf ':%s/\n' "$cgroup"; printf '%s\n' "$@")
 pids=$(list_pids "$paths")
 if [ -z "$pids" ] || [ "$(systemctl show --value --property=InvocationID "$unit")" != "$invocation" ]; then
   echo 'the unit has just exited' >&2
-  exit 1
+  exit ${unitDownCode}
 fi
 mkdir -p $paused && printf '%s\n' "$paths" >"$paused/$unit" || exit
 until kill -STOP $pids 2>/dev/null; all_in_state TtDZX $pids && [ "$pids" = "$(list_pids "$paths")" ]; do

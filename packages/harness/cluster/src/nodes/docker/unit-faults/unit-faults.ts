@@ -7,7 +7,7 @@ import type { NodeDisks } from '../disks/node-disks.js';
 import type { ExecResult } from '../exec/exec.js';
 import { inventoryScript, parseInventory } from './inventory.js';
 import type { Service } from './inventory.js';
-import { killScript, pauseScript, resumeOthersScript } from './scripts.js';
+import { killScript, pauseScript, resumeOthersScript, unitDownCode } from './scripts.js';
 
 type Node = Pick<NodeHandle, 'plan' | 'inspect'> & {
   runIfUp(script: string): Promise<ExecResult | undefined>;
@@ -120,10 +120,13 @@ export class ContainerUnitFaults implements UnitFaultControl {
     const result = await this.#node.runIfUp(`timeout ${timeoutSeconds} sh -c ${words}`);
     if (result === undefined || result.code === 0) return result?.stdout;
     if (result.code === timedOutCode) this.#fail(action, `timed out after ${timeoutSeconds} s`);
-    return this.#fail(action, result.stderr.trim() || `exit code ${result.code}`);
+    const details = result.code === unitDownCode ? { isUnitDown: true } : {};
+    return this.#fail(action, result.stderr.trim() || `exit code ${result.code}`, details);
   }
 
-  #fail(action: string, reason: string): never {
-    throw new ClusterError('E_FAILED', `cannot ${action} on ${this.#node.plan.name}: ${reason}`);
+  #fail(action: string, reason: string, details = {}): never {
+    throw new ClusterError('E_FAILED', `cannot ${action} on ${this.#node.plan.name}: ${reason}`, {
+      details,
+    });
   }
 }
