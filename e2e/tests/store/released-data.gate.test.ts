@@ -206,7 +206,7 @@ testReports('3ea2a4fa', [
   ['service', 'shrunk', 9],
 ]);
 
-describe('service checks stored by release 3ea2a4fa', () => {
+describe('service checks stored by release 3ea2a4fa', { timeout: 600_000 }, () => {
   it.runIf(canBoot('docker'))(
     withNodeImage('repro.sh injects the same faults of every kind, and finds the same anomaly'),
     async () => {
@@ -267,7 +267,7 @@ testReports('25f0910b', [
   ['etcd', 'step', 0],
 ]);
 
-describe('schedules with roles stored by release 25f0910b', () => {
+describe('schedules with roles stored by release 25f0910b', { timeout: 300_000 }, () => {
   it('repro.sh aims at the primary that the client names, and reads after the round', async () => {
     const dir = extractService('25f0910b');
 

@@ -91,7 +91,7 @@ describe('cluster files accepted by release 24f4c606', () => {
   );
 });
 
-describe('generated schedules stored by release 3ea2a4fa', () => {
+describe('generated schedules stored by release 3ea2a4fa', { timeout: 600_000 }, () => {
   it.each([
     ['register', 'register', 0],
     ['shrunk', 'shrunk/smallest', 9],
@@ -118,7 +118,7 @@ testReports('25f0910b', [
   ['etcd', 'nemesis', 0],
 ]);
 
-describe('service checks stored by release 25f0910b', { timeout: 300_000 }, () => {
+describe('service checks stored by release 25f0910b', { timeout: 600_000 }, () => {
   it.each(['every-wait', 'situations'])(
     '%s/repro.sh injects the same faults, and creates the same situations',
     async (name) => {

@@ -17,6 +17,7 @@ const blockSize = 10;
 const significance = { suspicion: 0.05, proof: 0.01 };
 /** A window with this many failed blocks need not be full, if it is worse than the baseline. */
 const decisiveBlocks = 25;
+const shareFactorMin = 1.5;
 const saturation = 0.8;
 /** Errors are lasting if most parts of a window have some. */
 const spread = { parts: 10, failedMin: 6 };
@@ -42,17 +43,29 @@ export function isSaturated(baseline: Outcomes): boolean {
 /** Whether a few requests give a reason to measure a window. */
 export function isSuspicious(requests: Outcomes, baseline: Outcomes): boolean {
   if (!baseline.includes(true)) return requests.includes(true);
-  return findPValue(requests, baseline) < significance.suspicion;
+  return (
+    hasHigherShare(requests, baseline) && findPValue(requests, baseline) < significance.suspicion
+  );
 }
 
 export function isWorse(window: Outcomes, baseline: Outcomes): boolean {
-  return findPValue(window, baseline) < significance.proof;
+  return hasHigherShare(window, baseline) && findPValue(window, baseline) < significance.proof;
+}
+
+export function hasImproved(window: Outcomes, previous: Outcomes): boolean {
+  return findPValue(previous, window) < significance.proof;
 }
 
 /** Whether the window is worse, and not because of a single outage. */
 export function isLastinglyWorse(window: Outcomes, baseline: Outcomes): boolean {
   const partSize = Math.max(1, Math.floor(window.length / spread.parts));
   return countFailedBlocks(window, partSize) >= spread.failedMin && isWorse(window, baseline);
+}
+
+/** The same share of requests hits more blocks if its failures are spread more evenly, as after a restart they may be. */
+function hasHigherShare(window: Outcomes, baseline: Outcomes): boolean {
+  const getShare = (outcomes: Outcomes): number => countFailedBlocks(outcomes, 1) / outcomes.length;
+  return getShare(window) >= shareFactorMin * getShare(baseline);
 }
 
 /** Returns the probability that chance puts at least as many of all failed blocks into `window`. */

@@ -8,6 +8,7 @@ import { probe } from '../workload/service-workload.js';
 import {
   cleanCount,
   endsClean,
+  hasImproved,
   isComplete,
   isLastinglyWorse,
   isSaturated,
@@ -107,7 +108,7 @@ export class RequestBaseline {
       const window = await observeWindow();
       if (hasEnded() || !isLastinglyWorse(window, baseline)) return undefined;
       // A share that keeps falling, as in a pool that drains its dead connections, is not lasting.
-      if (!isWorse(previous, window))
+      if (!hasImproved(window, previous))
         return `${describeShare(window)} still fail, but ${describeShare(baseline)} did before the first fault`;
       previous = window;
     }

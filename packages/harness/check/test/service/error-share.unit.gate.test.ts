@@ -59,6 +59,13 @@ it.for([
   expect(simulate({ share: from }, { share: to }, 500)).toBeGreaterThan(power);
 });
 
+it('does not call the same share worse if its failures are spread more evenly', () => {
+  const inStep = Array.from({ length: 1_000 }, (_, i) => i % 20 < 4);
+  const outOfStep = Array.from({ length: 1_000 }, (_, i) => i % 10 < 2);
+
+  expect(isWorse(outOfStep, inStep)).toBe(false);
+});
+
 it('does not call a single outage lasting', () => {
   const baseline = Array.from({ length: 500 }, () => false);
   const window = Array.from({ length: 1_000 }, (_, i) => i >= 400 && i < 600);
