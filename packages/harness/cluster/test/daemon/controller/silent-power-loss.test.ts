@@ -6,8 +6,11 @@ async function createFixture() {
   const fixture = await createFaultFixture();
   /** The held nodes, each with the state that it had when the relays were told. */
   const held = new Map<string, string>();
-  const holdCloses = (node: string, isHeld: boolean): Promise<void> =>
-    Promise.resolve(void (isHeld ? held.set(node, fixture.node(node).state) : held.delete(node)));
+  const holdCloses = (node: string, isHeld: boolean): Promise<void> => {
+    if (isHeld) held.set(node, fixture.node(node).state);
+    else held.delete(node);
+    return Promise.resolve();
+  };
   Object.assign(fixture.runtime, { holdCloses });
   const cutPower = (node: string) => fixture.controller.inject({ kind: 'power-loss', node }, 0);
   return { ...fixture, held, cutPower };

@@ -42,7 +42,8 @@ export async function recoverPlans(
       // A label cannot change, so it has the address from before any `ip-change` fault.
       const withCurrentAddress = (node: NodePlan): NodePlan => {
         const container = clusterNodes.find(({ Labels }) => Labels[nodeLabel] === node.name);
-        const endpoint = node.compose && container?.NetworkSettings.Networks[network];
+        const endpoint: Docker.EndpointSettings | undefined =
+          node.compose && container?.NetworkSettings.Networks[network];
         return { ...node, address: endpoint?.IPAMConfig?.IPv4Address ?? node.address };
       };
       return [{ ...plan, nodes: plan.nodes.map(withCurrentAddress) }];
