@@ -154,7 +154,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
     recoveryMs: 10_000,
   });
 
-  expect(failed.stdout, failed.stderr).toMatch(/^FAIL .*\n smallest schedule +not searched/);
+  expect(failed.stdout, failed.stderr).toMatch(/^FAIL [^]*\n smallest schedule +not searched/);
   expect(existsSync(join(home, 'named/smallest'))).toBe(false);
   expect(JSON.parse(passed.stdout)).toMatchObject({
     verdict: 'pass',
