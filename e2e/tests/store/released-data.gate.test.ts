@@ -393,6 +393,9 @@ describe.runIf(hasCompose && canBoot('docker'))(
       expect(await runInContainer('web', script)).toBe(
         'in a shared volume\nchanged by db\nwritten later\n',
       );
+      await expect(corral('fault', 'power-loss', 'db', '-n', 'kept')).rejects.toThrow(
+        /misses the files in \/var\/db .*an older release/,
+      );
 
       await corral('down', 'kept');
 
