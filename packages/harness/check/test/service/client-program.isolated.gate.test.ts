@@ -116,7 +116,7 @@ it('never passes a client that falls silent', async () => {
     requestTimeoutMs: 500,
   });
 
-  expect(run).toMatchObject({ result: { verdict: 'undecided' }, anomalies: ['not-recovered'] });
+  expect(run).toMatchObject({ result: { verdict: 'violation' }, anomalies: ['not-recovered'] });
 });
 
 it('does not blame the service if the client crashes on the final read', async () => {
@@ -152,7 +152,7 @@ it('names a node whose unit runs but whose copy cannot be read', async () => {
 
   const { runError, anomalies, result } = await check(client, { recoveryMs: 4_000 });
 
-  expect(result).toMatchObject({ verdict: 'undecided', unread: 0 });
+  expect(result).toMatchObject({ verdict: 'violation', unread: 0 });
   expect(anomalies).toEqual(['not-recovered']);
   expect(runError?.message).toContain('the copy on w3 cannot be read');
 });
