@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 // The images take a minute to build, and a whole check several more.
-vi.setConfig({ testTimeout: 900_000 });
+vi.setConfig({ testTimeout: 1_200_000 });
 
 const cwd = import.meta.dirname;
 
