@@ -84,11 +84,10 @@ export const holdMsMin = 300;
 export const warmUpMsMax = 10_000;
 /** The reason of the gaps for the faults that a longer run would have injected. */
 export const tooShortReason = 'the run was too short';
-export const endedEarlyReason = 'the run ended early';
 
 /** Why a run has not reached an expected round. */
 const endings = {
-  failed: { kind: 'left-out', reason: endedEarlyReason },
+  failed: { kind: 'left-out', reason: 'the run ended early' },
   timed: { kind: 'out-of-time', reason: tooShortReason },
   complete: { kind: 'missed', reason: 'the check never injected it' },
 } as const;

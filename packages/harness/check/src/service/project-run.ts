@@ -57,7 +57,12 @@ export class ProjectRun implements AsyncDisposable {
     const { injected, hasAnomaly, runError } = run;
     const { clients, exits } = this.#target;
     const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
-    const layout = withoutJobs(this.#target.layout, jobNodes);
+    // A container that has completed after its faults keeps their rows.
+    const hitNodes = injected.flatMap(({ faults }) => faults.flatMap(({ nodes }) => nodes));
+    const layout = withoutJobs(
+      this.#target.layout,
+      jobNodes.filter((node) => !hitNodes.includes(node)),
+    );
     const rows = listFaultRows(run, layout, {
       operations: clients
         .flatMap(({ history }) => history.operations)

@@ -4,7 +4,6 @@ import type { Step } from '@corral/kit';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import {
   asClusterError,
-  endedEarlyReason,
   planReplay,
   planWithoutFaults,
   runRounds,
@@ -57,7 +56,6 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'damage'> 
 };
 
 export type FaultRun = RoundsRun &
-  Pick<FaultReport, 'notCovered'> &
   Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes' | 'lateWriteMs'> & {
     readonly notes: readonly Note[];
     readonly project: ProjectSummary;
@@ -126,7 +124,8 @@ export function prepareFaults(
     const hasFailed = runError !== undefined || hasAnomaly;
     await target.updateExits();
     const ending = { ...run, hasAnomaly, runError };
-    const endReason = hasFailed ? endedEarlyReason : tooShortReason;
+    const isShort = run.gaps.some(({ kind }) => kind === 'out-of-time');
+    const endReason = isShort ? tooShortReason : 'no requested fault applies to it';
     const summary = await project.summarize(ending, schedule === undefined ? endReason : undefined);
     const omitted = (service.userUnits ?? []).filter(
       (unit) => !(unit in layout.nodesByUnit) && !summary.jobs.some((job) => job.unit === unit),
@@ -147,7 +146,6 @@ export function prepareFaults(
     return {
       ...ending,
       gaps,
-      notCovered: describeGaps(gaps),
       notes: await listNotes(service, target, ending, summary),
       project: summary,
       isRecovered,

@@ -6,7 +6,6 @@ import { startStep } from '../engine/progress.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { hold } from '../engine/waits.js';
-import { describeGaps } from '../report/facts.js';
 import type { RunFacts } from '../report/facts.js';
 import { createReport, evaluateProbes } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
@@ -138,7 +137,6 @@ export async function runServiceCheck(
     ...explainAnomaly(run, withinMs),
     project: isProbed ? markIndependentServices(run.project, layout) : run.project,
     gaps,
-    notCovered: describeGaps(gaps),
     tookMs,
     clientCrashes: source.crashes?.count ?? 0,
   };

@@ -43,7 +43,7 @@ it.for<[Partial<ServiceCheckOptions>, SimulationOptions]>([
   const run = await check(new SimulatedService(simulation), options);
 
   expect(run).toMatchObject({ result: { verdict: 'passed' }, runError: undefined });
-  expect(run.notCovered.join()).not.toContain('nodes that hang');
+  expect(run.gaps.map(({ subject }) => subject)).not.toContain('nodes that hang');
 });
 
 it('still fails a service that stays down, at a low rate', async () => {

@@ -124,16 +124,20 @@ describe('the share of failed requests', () => {
   });
 
   it('is a gap if too many requests fail before the first fault to compare it', async () => {
-    const { notCovered } = await check(() => 0.3);
+    const { gaps } = await check(() => 0.3);
 
-    expect(notCovered.join()).toMatch(/\d+ of \d+ requests failed even before the first fault/);
+    expect(gaps.map(({ reason }) => reason).join()).toMatch(
+      /\d+ of \d+ requests failed even before the first fault/,
+    );
   });
 
   it('is a gap if too few requests are sent to measure it', async () => {
-    const { runError, notCovered } = await check(() => 0, { rate: 2 });
+    const { runError, gaps } = await check(() => 0, { rate: 2 });
 
     expect(runError).toBeUndefined();
-    expect(notCovered.join()).toMatch(/only \d+ requests were sent in 60 s, but 500 are needed/);
+    expect(gaps.map(({ reason }) => reason).join()).toMatch(
+      /only \d+ requests were sent in 60 s, but 500 are needed/,
+    );
   });
 });
 

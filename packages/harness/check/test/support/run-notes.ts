@@ -1,4 +1,5 @@
 // Sorts the notes and gaps of a run, so that a test can assert on one kind.
+import { describeGaps } from '../../src/report/facts.js';
 import type { Note } from '../../src/report/facts.js';
 import type { FaultRun } from '../../src/service/run-faults.js';
 
@@ -13,6 +14,7 @@ export function withSortedNotes<Run extends FaultRun>(run: Run) {
     manualRecoveries: list('manual-recovery'),
     untouchedServices: list('untouched'),
     silentNodes: list('silent'),
+    notCovered: describeGaps(run.gaps),
     clues: list('clue'),
     unproven: run.gaps.flatMap(({ kind, reason }) => (kind === 'unproven' ? reason : [])),
   };

@@ -1,6 +1,11 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
-import { describeLastRound, describeMissingEvidence, readSchedule } from '@corral/check/check';
+import {
+  describeGaps,
+  describeLastRound,
+  describeMissingEvidence,
+  readSchedule,
+} from '@corral/check/check';
 import type { Schedule } from '@corral/check/check';
 import {
   bypassSubject,
@@ -92,7 +97,7 @@ export async function runFaults(
     seed,
     schedule: run.schedule,
     situations,
-    notCovered: [...run.notCovered, ...listNotes('warning')],
+    notCovered: [...describeGaps(run.gaps), ...listNotes('warning')],
     damage,
     unexpectedExits: listNotes('unexpected-exit'),
     manualRecoveries: listNotes('manual-recovery'),
