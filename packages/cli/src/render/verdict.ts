@@ -76,6 +76,9 @@ function listExplanationRows(report: CheckResult, { dir }: View): readonly Row[]
   const exits = listNotes(notes, 'unexpected-exit').join('; ');
   const kinds = findings.map(({ kind }) => kind);
   const isService = target === 'client';
+  const waitAdvice = notes.some(({ kind }) => kind === 'may-redeliver')
+    ? '; a queue that redelivers later needs a longer --recovery-time'
+    : '';
   return [
     ...listOtherFindings(report).map((text): Row => ['also found', text]),
     ['missing evidence', verdict === 'violation' && describeMissingEvidence(gaps)],
@@ -90,11 +93,7 @@ function listExplanationRows(report: CheckResult, { dir }: View): readonly Row[]
     ['manual recoveries', listNotes(notes, 'manual-recovery').join('; ')],
     ['smallest schedule', smallest],
     ['runs', runs !== undefined && `${passedRuns} of ${runs} passed`],
-    [
-      'waited for the lost writes',
-      waitedMs !== undefined &&
-        `${waitedMs / 1_000} s; a queue that redelivers later needs a longer --recovery-time`,
-    ],
+    ['waited for the lost writes', waitedMs !== undefined && `${waitedMs / 1_000} s${waitAdvice}`],
     [
       'to check for lost writes',
       isService &&

@@ -252,7 +252,11 @@ describe('a FAIL', () => {
   it('says how long it has waited for the lost writes, and that the writes have stalled', () => {
     const { headline, rows } = present('0', {
       details: { waitedMs: 60_000 },
-      notes: [{ kind: 'stalled-writes' }, { kind: 'clue', text: 'web is unhealthy' }],
+      notes: [
+        { kind: 'stalled-writes' },
+        { kind: 'may-redeliver' },
+        { kind: 'clue', text: 'web is unhealthy' },
+      ],
     });
 
     expect(headline).toContain('writes are still acknowledged, but none becomes readable any more');
@@ -261,6 +265,12 @@ describe('a FAIL', () => {
         '60 s; a queue that redelivers later needs a longer --recovery-time',
       clue: 'web is unhealthy',
     });
+  });
+
+  it('does not advise a longer time that would not extend the wait for lost writes', () => {
+    expect(present('0', { details: { waitedMs: 3_000 } }).rows['waited for the lost writes']).toBe(
+      '3 s',
+    );
   });
 });
 

@@ -88,6 +88,7 @@ export type Note =
        * - `existing-cluster`: the default check spared the data of a cluster that it had not booted.
        * - `shallow-probe`: the probes depend on no service but those that they are sent to.
        * - `stalled-writes`: writes were acknowledged after the last fault, but none became readable.
+       * - `may-redeliver`: the wait for late writes depends on `--recovery-time`, because they may be in a queue.
        * - `no-recovery-command`: the check had no command that could have started the service again.
        */
       readonly kind:
@@ -95,6 +96,7 @@ export type Note =
         | 'existing-cluster'
         | 'shallow-probe'
         | 'stalled-writes'
+        | 'may-redeliver'
         | 'no-recovery-command';
     }
   | {

@@ -82,6 +82,7 @@ function qualifyPass(note: Note): string | undefined {
     clue: undefined,
     warning: undefined,
     'stalled-writes': undefined,
+    'may-redeliver': undefined,
     'no-recovery-command': undefined,
     'new-address': undefined,
   };

@@ -64,6 +64,7 @@ function migrateFlatFields(
     'no-fault': read('faults').some((text) => text.startsWith('none')),
     'shallow-probe': meta['isProbeShallow'] === true,
     'stalled-writes': 'stalledWrites' in meta,
+    'may-redeliver': 'faultTable' in meta,
     'existing-cluster': meta['cluster'] === 'existing',
   };
   const target =

@@ -26,6 +26,7 @@ export function collectServiceFacts(run: FinishedRun, setup: CheckSetup): RunFac
   const flags = [
     project.isProbeShallow === true && 'shallow-probe',
     run.stalledWrites !== undefined && 'stalled-writes',
+    run.result.lost.length > 0 && run.mayHaveQueue && 'may-redeliver',
     facts.findings.length > 0 && !setup.recover && 'no-recovery-command',
   ] as const;
   // An `ip-change` is also a crash, which can lose or repeat a few writes whatever the address is. A final read
