@@ -50,7 +50,11 @@ async function corral(...args: string[]): Promise<string> {
 }
 
 function check(service: string, faults: string): Promise<string> {
-  const flags = [`--probe=http://${service}:8080/ok`, `--unit=${service}`, `--out=${dir}/${service}`];
+  const flags = [
+    `--probe=http://${service}:8080/ok`,
+    `--unit=${service}`,
+    `--out=${dir}/${service}`,
+  ];
   return corral('check', 'run', '--name=app', '--recovery-time=5s', ...flags, faults);
 }
 

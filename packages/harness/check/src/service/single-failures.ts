@@ -113,7 +113,9 @@ function createFaults(
   const kind = candidates.find((candidate) => kinds.includes(candidate));
   if (kind === 'partition') {
     // A Compose project does not use Corral's own nodes, but a unit may use any.
-    const all = layout.isCompose ? listNodes(layout.services) : [...layout.targets, ...layout.others];
+    const all = layout.isCompose
+      ? listNodes(layout.services)
+      : [...layout.targets, ...layout.others];
     const peers = all.filter((node) => !nodes.includes(node)).sort();
     return peers.length === 0 ? [] : [{ kind, nodes, peers, atMs: 0 }];
   }

@@ -11,7 +11,12 @@ const ipChange = (...nodes: string[]) => ({
 });
 
 it('gives the commands for the last service, and the faults that have passed', () => {
-  const rounds = [toRound('pause db'), toRound('kill db'), ipChange('db'), ipChange('api-1', 'api-2')];
+  const rounds = [
+    toRound('pause db'),
+    toRound('kill db'),
+    ipChange('db'),
+    ipChange('api-1', 'api-2'),
+  ];
   const placeholder = 'docker run -d --rm --network shop_default busybox sleep 60';
 
   expect(blameNewAddress(rounds, containers)).toEqual([
