@@ -208,8 +208,8 @@ describe('a failed test', () => {
     expect(
       await readReports(test.result.errors.map(({ message }) => message).join('\n')),
     ).toMatchObject([
-      { path: join(dir, 'timeline.html'), meta: { seed, testFailure: 'first' } },
-      { path: join(dir, 'attempt-2/timeline.html'), meta: { testFailure: 'second' } },
+      { path: join(dir, 'timeline.html'), facts: { details: { seed, testFailure: 'first' } } },
+      { path: join(dir, 'attempt-2/timeline.html'), facts: { details: { testFailure: 'second' } } },
     ]);
     expect(
       [...userFiles, ...staleFiles, 'attempt-12'].filter((file) => existsSync(join(dir, file))),
