@@ -71,7 +71,8 @@ describe.runIf(await hasDocker())('a container cluster', () => {
       await run(`${inDb} dd if=/dev/urandom of=${dir}/data bs=1M count=20`);
 
     expect(emptyMiB).toBeLessThan(500);
-    expect((await measure('down')) - emptyMiB).toBeGreaterThan(55);
+    // Until the data is synced, the figure lacks the metadata of the disks. Without one of the files, it would grow by 40.
+    expect((await measure('down')) - emptyMiB).toBeGreaterThan(45);
     expect(await measure('node rm db')).toBeGreaterThan(40);
     await run(prune);
     expect((await measure('down')) - emptyMiB).toBeGreaterThan(45);
