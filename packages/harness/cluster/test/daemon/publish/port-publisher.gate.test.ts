@@ -18,7 +18,7 @@ async function publishOnTakenPort(): Promise<PortPublisher> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port: hostPort } = server.address() as AddressInfo;
   const plan = { publishedPorts: [{ node: 'w1', port: 80, hostPort }] };
-  const handle = { inspect: () => Promise.resolve({ state: 'stopped' }) };
+  const handle = { plan: { name: 'w1' }, inspect: () => Promise.resolve({ state: 'stopped' }) };
   const clock = new ManualClock();
   const publisher = new PortPublisher({
     runtime: {},
