@@ -72,7 +72,7 @@ export type TargetOptions = RecoveryOptions & {
 
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
-/** An application that mostly fails, and has fewer successes in its baseline, could miss a recovery by chance. */
+/** An application that mostly fails, and has fewer successes in its baseline, could randomly fail the test of recovery. */
 const baselineSuccessesMin = 3 * recoveryWrites;
 /** Celery looks for the jobs of a crashed worker only every 100 s. */
 const lateWriteFactor = 2;
