@@ -112,7 +112,8 @@ export default defineConfig({
     ],
     // Cache compiled modules on disk, so that a module is compiled once even if many projects load
     // it. The projects can share the cache because they have the same root.
-    experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
+    fsModuleCache: true,
+    fsModuleCachePath: moduleCache,
     // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: DurationSequencer },

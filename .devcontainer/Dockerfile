@@ -1,6 +1,6 @@
 # The dev container: Node, the tools of process nodes and of `npm test`, and a Docker daemon.
 # BASE is a Debian 12 image with Node, npm and the user `node`.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 
 RUN apt-get update \

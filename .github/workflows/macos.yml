@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24.24.0
+          node-version: 26.15.1
       - run: npm ci
       # The runner has no Docker, so the smoke test of the default cluster is skipped.
       - name: corral try on the example, before and after its fix

@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24.24.0
+          node-version: 26.15.1
       - run: npm ci
       - run: tools/release/publish.sh archives
         env:
@@ -41,7 +41,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24.24.0
+          node-version: 26.15.1
       - run: npm ci
       - run: tools/release/publish.sh image
         env:
@@ -69,7 +69,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not include.
-          node-version: 24.24.0
+          node-version: 26.15.1
       - run: npm ci
       - run: tools/release/publish.sh package

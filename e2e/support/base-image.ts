@@ -1,4 +1,4 @@
-// Provides a local substitute for node:24-trixie-slim, so that tests can build on a base image
+// Provides a local substitute for node:26-trixie-slim, so that tests can build on a base image
 // without a registry. It needs a Debian mirror once, and is then kept as corral-test/base.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -9,7 +9,6 @@ import { promisify } from 'node:util';
 import { findTool } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
-import { listConfiguredNodeBinaries } from './node-binaries.js';
 
 const script = join(import.meta.dirname, 'base-image.sh');
 
@@ -18,7 +17,7 @@ export const baseImageSkipReason = findSkipReason();
 if (baseImageSkipReason !== undefined)
   reportNotTested(`builds on a base image are not tested here: ${baseImageSkipReason}`);
 
-/** Registers hooks that make node:24-trixie-slim available during a suite. */
+/** Registers hooks that make node:26-trixie-slim available during a suite. */
 export function useBaseImage(): void {
   let lease: AsyncDisposable | undefined;
   beforeAll(async () => {
@@ -31,7 +30,7 @@ export function useBaseImage(): void {
  * Tags the substitute as `name`, unless an image has that name. The tag is removed when the last
  * process that uses it has disposed the result or died.
  */
-export async function provideBaseImage(name = 'node:24-trixie-slim'): Promise<AsyncDisposable> {
+export async function provideBaseImage(name = 'node:26-trixie-slim'): Promise<AsyncDisposable> {
   const holder = spawn(script, ['lease', await buildBaseImage(), name], {
     stdio: ['pipe', 'pipe', 'inherit'],
     // Ctrl-C must not reach the process that cleans up.
@@ -48,10 +47,9 @@ export async function provideBaseImage(name = 'node:24-trixie-slim'): Promise<As
   };
 }
 
-/** Returns the substitute's own name. It has Node 24 if CORRAL_TEST_NODES lists it, or else this Node. */
+/** Returns the substitute's own name. It has this Node. */
 export async function buildBaseImage(suite: 'bookworm' | 'trixie' = 'trixie'): Promise<string> {
-  const node24 = listConfiguredNodeBinaries().find(([version]) => version.startsWith('v24.'));
-  const [version, node] = node24 ?? [process.version, process.execPath];
+  const { version, execPath: node } = process;
   const npmDir = join(realpathSync(findTool('npm', process.env) ?? 'npm'), '../..');
   const hash = createHash('sha256').update(readFileSync(script)).digest('hex').slice(0, 12);
   const reference = `corral-test/base:${version}-${suite}-${hash}`;

@@ -88,7 +88,8 @@ const changes: Readonly<Record<string, (step: Step) => unknown>> = {
   },
   async 'a build with another Node'(step) {
     const others =
-      process.env['CORRAL_TEST_NODES']?.split(':').filter((path) => /node2[246]/.test(path)) ?? [];
+      process.env['CORRAL_TEST_NODES']?.split(':').filter((path) => path.includes('/oldest/')) ??
+      [];
     const node = others[step.pick(others.length || 1)] ?? new SmallTree().path('node');
     // A copy counts as another Node too, because V8's cache is tied to the binary.
     if (others.length === 0) copyFileSync(process.execPath, node);

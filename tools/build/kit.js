@@ -13,7 +13,6 @@ const { output } = await build({
   input: join(import.meta.dirname, 'kit-exports.js'),
   platform: 'node',
   tsconfig: false,
-  transform: { target: 'es2023' },
   resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
   write: false,
   output: { comments: false, codeSplitting: false },

@@ -27,12 +27,16 @@ export async function warmUp(name, bundleDir) {
     await promisify(execFile)(process.execPath, args, { env: {}, ...limits });
   } catch (error) {
     const { killed, code, signal, stderr } =
-      /** @type {import('node:child_process').ExecFileException} */ (error);
+      /** @type {import('node:child_process').ExecException} */ (error);
     const outcome =
       killed === true
         ? `did not finish within ${timeoutSeconds} s`
         : `exited with ${code ?? signal}`;
-    const lastLines = (stderr ?? '').trimEnd().split('\n').slice(-30).join('\n');
+    const lastLines = String(stderr ?? '')
+      .trimEnd()
+      .split('\n')
+      .slice(-30)
+      .join('\n');
     throw new Error(
       `${lastLines}\n${name} ${outcome} in the warm-up run that creates its V8 code cache`,
       { cause: error },

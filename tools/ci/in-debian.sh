@@ -12,4 +12,4 @@ exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docke
   --volume "$PWD:$PWD" --workdir "$PWD" \
   ${micromamba:+--volume "$micromamba:/usr/local/bin/micromamba:ro"} --env GITHUB_ACTIONS \
   --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env "GIT_CONFIG_VALUE_0=$PWD" \
-  node:24.24.0-bookworm "$@"
+  node:26.15.1-bookworm "$@"

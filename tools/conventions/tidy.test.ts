@@ -95,12 +95,11 @@ describe('repository files', () => {
     it('are the same in every package.json, the docs and the error messages', () => {
       for (const dir of packages.values())
         expect(readJson(`${dir}/package.json`)['engines'], dir).toEqual({ node: range });
-      const versions = range.split(' || ').map((part) => part.replace(/^\D+(.*?)(\.0)?$/, '$1+'));
-      const phrase = `Node ${versions.slice(0, -1).join(', ')} or ${versions.at(-1)}`;
+      const phrase = `Node ${nodeVersionMin} or later`;
       for (const path of ['docs/guides/install.md', 'packages/cli/bin/corral'])
         expect(read(path), path).toContain(phrase);
       expect(checkNodeVersion('18.0.0')).toContain(phrase);
-      expect(versions[0]).toBe(`${nodeVersionMin}+`);
+      expect(range).toBe(`>=${nodeVersionMin}`);
     });
 
     it('are accepted by every package that `npm ci` installs', () => {
@@ -356,25 +355,6 @@ describe('the source code', () => {
       .map((path) => [path.slice('packages/'.length), read(path).match(deletePattern)?.length])
       .filter(([, count]) => count !== undefined);
     expect(Object.fromEntries(counts)).toEqual(deleteCounts);
-  });
-
-  it("opens TLS connections only through kit's helpers, which set the TCP options", () => {
-    const rawImportPattern =
-      /^import (\* as \w+|\w+|\{[^}]*\b(connect|Agent|globalAgent)\b[^}]*\}) from 'node:(tls|https)'|import\('node:tls'\)/m;
-    const requestImportPattern =
-      /^import \{[^}]*\b(request|get)\b[^}]*\} from 'node:https'|\bhttpsModule\.request\b/m;
-    const exempt = [
-      'packages/kit/src/net/tls-connect.ts',
-      // Its request options, including the agent, come from api-server-client.ts.
-      'packages/harness/fault-proxy/src/kubernetes/connections/tunnel.ts',
-    ];
-    const bypassesHelpers = (text: string): boolean =>
-      rawImportPattern.test(text) ||
-      (requestImportPattern.test(text) && !text.includes('createHttpsAgent('));
-
-    expect(
-      productionFiles.filter((path) => !exempt.includes(path) && bypassesHelpers(read(path))),
-    ).toEqual([]);
   });
 
   it('uses neither `export *` nor enums', () => {

@@ -46,7 +46,7 @@ function startBrowserInNamespace() {
     const { port } = /** @type {AddressInfo} */ (listener.address());
     process.send?.('listener', listener);
     process.once('message', () => {
-      process.disconnect();
+      process.disconnect?.();
       listener.close();
       const proxyFlags = [`--proxy-server=127.0.0.1:${port}`, '--proxy-bypass-list=<-loopback>'];
       exitWithChild(spawn(browserPath, [...proxyFlags, ...args], { stdio }));

@@ -26,7 +26,7 @@ export class DurationSequencer extends BaseSequencer {
   override sort(specs: TestSpecification[]): Promise<TestSpecification[]> {
     const files = sortLongestFirst(specs.map(toFile), readDurations());
     const failed = files.filter(
-      ({ spec, path }) => this.ctx.cache.getFileTestResults(`${spec.project.name}:${path}`)?.failed,
+      ({ spec }) => this.ctx.cache.getTestSpecificationResult(spec)?.failed,
     );
     const sorted = [...new Set([...failed, ...files])].map(({ spec }) => spec);
     const projects = [...new Set(sorted.map(({ project }) => project))];

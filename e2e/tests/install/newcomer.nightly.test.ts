@@ -12,7 +12,6 @@ import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
 import { findEngineOrReport } from '../../support/images.js';
-import { listConfiguredNodeBinaries } from '../../support/node-binaries.js';
 import { listHostDependentTests, testReadmeCommands } from '../../support/readme.js';
 
 const newcomerScript = join(import.meta.dirname, '../../support/newcomer.sh');
@@ -20,12 +19,7 @@ const corral = join(import.meta.dirname, '../../../node_modules/.bin/corral');
 const distributionNode = process.env['CORRAL_TEST_DISTRO_NODE'];
 if (distributionNode === undefined)
   reportNotTested("a distribution's Node is not tested here: set CORRAL_TEST_DISTRO_NODE");
-const [, newestNode] = listConfiguredNodeBinaries().reduce(
-  (newest, other) =>
-    other[0].localeCompare(newest[0], 'en', { numeric: true }) > 0 ? other : newest,
-  [process.version, process.execPath],
-);
-const node = distributionNode ?? newestNode;
+const node = distributionNode ?? process.execPath;
 const nodeVersion = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
 const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH'] ?? ''}` };
 const canBuildImages =

@@ -16,9 +16,9 @@ const repoRoot = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
 const hasContainers = await hasDocker();
 const vitestDirs = [join(repoRoot, 'node_modules/vitest')];
-const newerVitestDir = process.env['CORRAL_TEST_VITEST'];
-if (newerVitestDir !== undefined) vitestDirs.push(newerVitestDir);
-else reportNotTested('the package is not tested with vitest 5: set CORRAL_TEST_VITEST');
+const olderVitestDir = process.env['CORRAL_TEST_VITEST'];
+if (olderVitestDir !== undefined) vitestDirs.push(olderVitestDir);
+else reportNotTested('the package is not tested with vitest 4: set CORRAL_TEST_VITEST');
 
 type TestResult = {
   readonly ancestorTitles: readonly string[];

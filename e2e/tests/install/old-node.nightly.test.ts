@@ -38,6 +38,6 @@ it('`corral` reports that Node is not on PATH', async () => {
   expect({ status, stderr }).toEqual({
     status: 127,
     stderr:
-      'Corral needs Node 20.19+, 22.12+ or 24+, but node was not found on PATH. Install Node, or add its directory to PATH\n',
+      'Corral needs Node 26 or later, but node was not found on PATH. Install Node, or add its directory to PATH\n',
   });
 });

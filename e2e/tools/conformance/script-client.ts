@@ -241,12 +241,10 @@ export class ScriptClient implements Disposable {
       (text, [name, value]) => text.replaceAll(value, name),
       this.#hideOtherMembers(response),
     );
-    return (
-      masks
-        .reduce((text, [pattern, mask]) => text.replace(pattern, mask), withPlaceholders)
-        // Sort the health check lines, because etcd prints them in Go's random map order.
-        .replace(/^\[[+-]\][^]*/m, (checks) => checks.split('\n').sort().join('\n'))
-    );
+    return masks
+      .reduce((text, [pattern, mask]) => text.replace(pattern, mask), withPlaceholders)
+      // Sort the health check lines, because etcd prints them in Go's random map order.
+      .replace(/^\[[+-]\][^]*/m, (checks) => checks.split('\n').sort().join('\n'));
   }
 }
 

@@ -1,5 +1,4 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
-import { once } from 'node:events';
 import { errorMessage, processWaits, readRawArgs, systemErrorCode } from '@corral/kit';
 import { stateHome } from './context/context.js';
 import type { Context } from './context/context.js';
@@ -86,7 +85,7 @@ async function main(): Promise<void> {
   processWaits.onNotice = (text) => printNotice(context, text);
   // Node exits when nothing is left to run, even if the command is still pending. That must not look like a success.
   process.exitCode = 10;
-  const stalled = once(process, 'beforeExit');
+  const stalled = new Promise((resolve) => process.once('beforeExit', resolve));
   const exitCode = await runCommand(readArgsOrExit(), context, stalled);
   // The command has finished. Abandon stalled waits, such as a call to an unresponsive daemon, so that they
   // do not keep the process alive.

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../src/check/parse.js';
 import type { UserData } from '../src/check/parse.js';
@@ -46,8 +46,8 @@ const configWithUnit = (text: string): string =>
   `write_files: [{path: /a}]\ncoreos: {units: [{name: a.service, content: ${JSON.stringify(`[Service]\n${text}`)}}]}`;
 
 describe('hostile user-data', () => {
-  it('handles random bytes', () => {
-    fc.assert(
+  it('handles random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (bytes, hasHeader) => {
         const text = Buffer.from(bytes).toString('utf8');
         expectHandled(hasHeader ? `#cloud-config\n${text}` : text);
@@ -56,7 +56,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it('handles random YAML tokens', () => {
+  it('handles random YAML tokens', async () => {
     const token = fc.constantFrom(
       ...'- : ? [ ] { } , # & * ! | > \' " % @ ` ~ << \n \t a b 1 0644 y no &a *a !!binary !!int --- ...'.split(
         ' ',
@@ -67,7 +67,7 @@ describe('hostile user-data', () => {
       'write_files:',
       'units:',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(token, { maxLength: 40 }), (tokens) => {
         expectHandled(`#cloud-config\n${tokens.join('')}`);
       }),
@@ -75,7 +75,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it('handles mutations of the example configs', () => {
+  it('handles mutations of the example configs', async () => {
     const mutation = fc.record({
       offset: fc.nat(),
       deleteCount: fc.nat(12),
@@ -84,7 +84,7 @@ describe('hostile user-data', () => {
         fc.constantFrom('\n', ' ', '\t', ':', '- ', '[', '{', '"', '&a ', '*a', '<<: '),
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...examples),
         fc.array(mutation, { minLength: 1, maxLength: 5 }),

@@ -1,4 +1,6 @@
 // Tests what a bootstrapping etcd sees when the backing store fails.
+import type { Socket } from 'node:net';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
@@ -193,18 +195,26 @@ it("relays a response that exceeds the write buffer, without the store's connect
 });
 
 it('stops relaying a stream until a congested client has drained', async () => {
-  const store = await startCheckedStore(({ socket }) =>
-    socket.write('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n'),
-  );
+  const { promise: connected, resolve: onConnect } = Promise.withResolvers<Socket>();
+  const store = await startCheckedStore(({ socket }) => {
+    onConnect(socket);
+    socket.write('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n');
+  });
   const { handle } = await startService({ etcd: store.url });
   const events: string[] = [];
   const frontend = await startFakeStore((request, response) => {
+    const drain = async (): Promise<void> => {
+      // Node joins chunks that arrive together, so the second one follows the first write.
+      if (events.length === 1) (await connected).write('1\r\nb\r\n');
+      // The service reads that chunk in the next iteration of the event loop.
+      await nextIteration();
+      await nextIteration();
+      events.push('drain');
+      response.emit('drain');
+    };
     response.write = (chunk: Buffer) => {
       events.push(chunk.toString());
-      setImmediate(() => {
-        events.push('drain');
-        response.emit('drain');
-      });
+      void drain();
       return false;
     };
     handle(request, response);

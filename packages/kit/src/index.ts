@@ -14,7 +14,6 @@ export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';
 export type { CommandTemplate, Hint, Remedy } from './errors/remedies.js';
 export { tryOrUndefined } from './errors/try-or-undefined.js';
 // collections
-export { groupBy } from './collections/group-by.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {
@@ -278,5 +277,5 @@ export {
 export type { LocalEtcd, Redirection } from './net/local-etcd.js';
 export { fetchDirectly } from './net/direct-fetch.js';
 export type { DirectFetchOptions } from './net/direct-fetch.js';
-export { connectTls, createHttpsAgent } from './net/tls-connect.js';
+export { createHttpsAgent } from './net/https-agent.js';
 export { errorFields, stackSuffix } from './errors/stacks.js';

@@ -1,5 +1,4 @@
 // The browser-safe part of the API. Nothing exported here depends on Node.
-export { groupBy } from './collections/group-by.js';
 export { errorMessage } from './errors/errors.js';
 export { joinRemedies } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';

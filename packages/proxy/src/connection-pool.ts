@@ -4,7 +4,8 @@
 // proxy's work. Every other request gets its own connection.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { connectTls, errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
+import { connect as connectTls } from 'node:tls';
+import { errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions, Timer } from '@corral/kit';
 import { ResponseParser } from './response-parser.js';
 import type { ResponseChunk } from './response-parser.js';

@@ -1,5 +1,5 @@
 // Tests how the member for a request is chosen.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { EndpointBalancer } from '../src/endpoints.js';
 
@@ -55,8 +55,8 @@ it('lists the endpoints without advancing the rotation', () => {
   expect(endpoints.available(0)[0]).not.toBe(first);
 });
 
-it('spreads requests evenly while all endpoints are healthy', () => {
-  fc.assert(
+it('spreads requests evenly while all endpoints are healthy', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 7 }), fc.integer({ min: 1, max: 20 }), (size, rounds) => {
       const urls = Array.from({ length: size }, (_, i) => `u${i}`);
       const endpoints = createEndpoints(...urls);

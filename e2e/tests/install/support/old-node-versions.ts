@@ -45,7 +45,7 @@ export async function runOnOldNodeVersions(
         (error: unknown) => error as RunResult,
       );
       const { code, stdout, stderr } = result;
-      const expectedStderr = `Corral needs Node 20.19+, 22.12+ or 24+, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
+      const expectedStderr = `Corral needs Node 26 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
       return { code, stdout, stderr, expectedStderr };
     }),
   );

@@ -26,7 +26,7 @@ export function addImageCommands(program: Command, context: Context): void {
         .argument('[targets...]', `node, ${componentImages.join(', ')}, cli, cluster; or all`)
         .option('--mirror <url>', 'the Debian mirror to download packages from')
         .option('--base <image>', 'the base image; it must contain Node and apt')
-        .option('--pull', 'pull the base image first (--base, or else node:24-trixie-slim)')
+        .option('--pull', 'pull the base image first (--base, or else node:26-trixie-slim)')
         .option('--no-pull', 'never pull a base image')
         .option('--no-latest', 'leave the tag latest as it is'),
     ),

@@ -79,9 +79,12 @@ describe("with the suite's own certificate", () => {
     expect(stdout).toContain("--tls-cert 'my cert.pem' --tls-key key.pem -- ");
   });
 
-  const encryptedKey = createPrivateKey(server.key)
-    .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'secret' })
-    .toString();
+  const encryptedKey = createPrivateKey(server.key).export({
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-128-cbc',
+    passphrase: 'secret',
+  });
 
   it.each([
     ['no PEM certificate found', { ...server, cert: 'text' }],

@@ -1,6 +1,6 @@
 // Reads the XML that Azure and VMware write. It keeps elements and attributes, strips namespace
 // prefixes, and ignores text content.
-import sax from 'sax';
+import { SAXParser } from 'sax';
 
 type XmlElement = {
   readonly name: string;
@@ -10,21 +10,20 @@ type XmlElement = {
 
 /** These errors do not affect the structure. An unknown entity stays as it is. */
 const harmlessErrorPattern = /entity|comment|outside of root node|before first tag/;
-/** Turns off HTML's entities. The option is missing from @types/sax. */
-const parserOptions = { strictEntities: true, position: true };
 
 /** Returns the root element. Throws an error with the line number if the XML is malformed. */
 export function parseXml(text: string): XmlElement {
   const roots: XmlElement[] = [];
   const childLists = [roots];
-  const parser = sax.parser(true, parserOptions);
+  // `strictEntities` turns off HTML's entities.
+  const parser = new SAXParser(true, { strictEntities: true, position: true });
   const syntaxError = (): Error => new Error(`line ${parser.line + 1}: the XML is not well-formed`);
   parser.onerror = ({ message }) => {
     if (!harmlessErrorPattern.test(message)) throw syntaxError();
     parser.resume();
   };
   parser.onopentag = (tag) => {
-    const pairs = Object.entries((tag as sax.Tag).attributes);
+    const pairs = Object.entries(tag.attributes);
     const attributes = new Map(pairs.map(([name, value]) => [localName(name), value]));
     const children: XmlElement[] = [];
     childLists.at(-1)?.push({ name: localName(tag.name), attributes, children });

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
 import type { ApplyReport } from '../../src/apply/apply.js';
@@ -379,7 +379,7 @@ it('changes nothing when a plan is applied a second time', async () => {
     { requiredKeys: [] },
   );
   await fc.assert(
-    fc.asyncProperty(configs, async (values) => {
+    fc.property(configs, async (values) => {
       using dir = temporaryDir();
       const { config } = parseBody(`${JSON.stringify(values)}\n`);
       const onFailure = (): void => undefined;

@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import Ajv from 'ajv';
+import AjvDraft04 from 'ajv-draft-04';
 import { expect, it } from 'vitest';
 import { checkUserData } from '../../src/check/check.js';
 import { buildSarifReport } from '../../src/check/sarif.js';
@@ -13,10 +13,15 @@ const corpusDir = join(import.meta.dirname, '../corpus');
 const files = readdirSync(corpusDir)
   .filter((name) => name.endsWith('.yaml'))
   .map((file) => ({ file, check: checkUserData(readFileSync(join(corpusDir, file), 'utf8')) }));
+/** Ajv has no formats of its own. */
+const formats = {
+  uri: (text: string) => URL.canParse(text),
+  'uri-reference': /^[\w\-.~:/?#[\]@!$&'()*+,;=%]*$/,
+  'date-time': (text: string) => !Number.isNaN(Date.parse(text)),
+};
 
 it('conforms to the SARIF 2.1.0 schema', () => {
-  const ajv = new Ajv({ schemaId: 'auto' });
-  ajv.addMetaSchema(requireJson('ajv/lib/refs/json-schema-draft-04.json') as object);
+  const ajv = new AjvDraft04.default({ strict: false, unicodeRegExp: false, formats });
   const schema = requireJson('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
 
   ajv.validate(schema, buildSarifReport(files, '1.2.3'));

@@ -1,5 +1,5 @@
 // Tests that applying the hunks of a diff to the first text yields the second.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { diffLines } from '../../src/explain/diff-lines.js';
 
@@ -25,9 +25,9 @@ function applyHunks(before: readonly string[], hunks: readonly string[]): readon
   return [...after, ...before.slice(index)];
 }
 
-it('produces hunks that transform any text into any other', () => {
+it('produces hunks that transform any text into any other', async () => {
   const text = fc.array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const hunks = diffLines(before, after);
       expect(applyHunks(before, hunks)).toEqual(after);

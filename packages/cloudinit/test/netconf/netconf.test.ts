@@ -1,6 +1,6 @@
 // Tests that each cloud provider's network configuration is converted to the same systemd-networkd
 // units as the original coreos-cloudinit produces.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CloudinitError } from '../../src/read/errors.js';
 import { convertNetconf, netconfFormats } from '../../src/netconf/index.js';
@@ -448,7 +448,7 @@ describe('convertNetconf', () => {
     );
   });
 
-  it('returns files or throws a CloudinitError for any input', () => {
+  it('returns files or throws a CloudinitError for any input', async () => {
     const token = fc.constantFrom(
       ...'auto iface inet static dhcp manual address netmask gateway 10.0.0.1 255.0.0.0 fe80::1'.split(
         ' ',
@@ -475,7 +475,7 @@ describe('convertNetconf', () => {
       fc.record({ converter: fc.constant('debian' as const), network: text }),
       fc.record({ converter: fc.constantFrom(...netconfFormats), network: mutatedDocument() }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(input, ({ converter, network }) => {
         try {
           const { files } = convertNetconf(converter, network);

@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../../src/check/parse.js';
 import type { UserData } from '../../src/check/parse.js';
@@ -156,8 +156,8 @@ describe('cloud-config file formats', () => {
     });
   });
 
-  it('parses random text the same regardless of encoding and line endings', () => {
-    fc.assert(
+  it('parses random text the same regardless of encoding and line endings', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('a: ', 'b', '\n', ' ', '- ', '"', '|', 'ü', '```', '#'), {
           maxLength: 30,

@@ -1,5 +1,5 @@
 // Tests the endpoints' order of preference, and that no endpoint is ever lost.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { EndpointList } from '../src/endpoints.js';
 
@@ -36,14 +36,14 @@ it('replace() keeps the order of existing endpoints and appends new ones', () =>
   expect(endpoints.list()).toEqual(['c', 'a', 'd']);
 });
 
-it('contains each configured endpoint exactly once after any sequence of operations', () => {
+it('contains each configured endpoint exactly once after any sequence of operations', async () => {
   const url = fc.constantFrom('a', 'b', 'c', 'd', 'e');
   const step = fc.oneof(
     fc.record({ kind: fc.constant('failed' as const), url }),
     fc.record({ kind: fc.constant('answered' as const), url }),
     fc.record({ kind: fc.constant('replace' as const), urls: fc.array(url, { minLength: 1 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const endpoints = new EndpointList(['a', 'b', 'c']);
       let expected = ['a', 'b', 'c'];

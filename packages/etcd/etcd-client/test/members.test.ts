@@ -1,6 +1,6 @@
 // Tests the members API client, and the peer port's member list with its 64-bit IDs.
 import { connectionRefusedUrl } from '@corral/kit/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fetchCluster, parseMembers, renderMembers } from '../src/peer-info.js';
 import { createClient } from './support/clients.js';
@@ -102,7 +102,7 @@ describe('the member list on the peer port', () => {
     ]);
   });
 
-  it('round-trips any ID and name', () => {
+  it('round-trips any ID and name', async () => {
     // `fc.webUrl()` takes seconds to set up, and generates no characters that JSON must escape.
     const url = fc.string({ size: 'medium' }).map((rest) => `http://${rest}`);
     const member = fc.record({
@@ -111,7 +111,7 @@ describe('the member list on the peer port', () => {
       peerUrls: fc.array(url).map((urls) => urls.sort()),
       clientUrls: fc.array(url),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(member), (members) => {
         expect(parseMembers(renderMembers(members))).toEqual(members);
       }),

@@ -26,18 +26,24 @@ const request = join(dir, 'request');
 writeFileSync(request, Buffer.from('00000000050a03666f6f', 'hex'));
 
 const corralServer = createServer((socket) => {
-  socket.once('data', (firstBytes) => {
+  socket.once('data', (/** @type {Buffer} */ firstBytes) => {
     socket.pause();
     serveGrpc(socket, firstBytes, { services, clock: systemClock, onError: console.error });
   });
 });
 const framedResponse = Buffer.concat([Buffer.from([0, 0, 0, 0, response.length]), response]);
-const nodeServer = createHttp2Server().on('stream', (stream) => {
-  stream.resume();
-  stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
-  stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-  stream.end(framedResponse);
-});
+const nodeServer = createHttp2Server().on(
+  'stream',
+  (/** @type {import('node:http2').ServerHttp2Stream} */ stream) => {
+    stream.resume();
+    stream.respond(
+      { ':status': 200, 'content-type': 'application/grpc' },
+      { waitForTrailers: true },
+    );
+    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+    stream.end(framedResponse);
+  },
+);
 
 try {
   await measure('node:http2', nodeServer, '/s.S/AtOnce');

@@ -1,7 +1,7 @@
 // Tests the bytes on the wire, and how the server handles clients that violate HTTP/2.
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clientPreface } from '../src/framing/frame-reader.js';
 import { frameFlag, buildFrame, frameType } from '../src/framing/frames.js';
@@ -51,7 +51,7 @@ it('parses frames regardless of packet boundaries', async () => {
   ]);
 
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(allBytes.length), { maxLength: 8 }), async (cutOffsets) => {
+    fc.property(fc.array(fc.nat(allBytes.length), { maxLength: 8 }), async (cutOffsets) => {
       const socket = connect(server.port, '127.0.0.1');
       await once(socket, 'connect');
       using client = new RawClient(socket);
@@ -216,17 +216,14 @@ it('survives random sequences of frames', async () => {
   const validFrame = fc.constantFrom(headersFrame(1, '/s.S/Echo'), headersFrame(3, '/s.S/Echo'));
 
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.oneof(randomFrame, validFrame), { maxLength: 20 }),
-      async (frames) => {
-        using client = await RawClient.open(server.port);
-        client.send(...frames);
-        client.socket.end();
-        // The server must close after the client does, without hanging or throwing.
-        await client.waitForClose();
-        expect(server.errors).toEqual([]);
-      },
-    ),
+    fc.property(fc.array(fc.oneof(randomFrame, validFrame), { maxLength: 20 }), async (frames) => {
+      using client = await RawClient.open(server.port);
+      client.send(...frames);
+      client.socket.end();
+      // The server must close after the client does, without hanging or throwing.
+      await client.waitForClose();
+      expect(server.errors).toEqual([]);
+    }),
     { numRuns: Number(process.env['CORRAL_RUNS'] ?? 100) },
   );
 });

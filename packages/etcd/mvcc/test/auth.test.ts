@@ -39,9 +39,9 @@ describe('range permissions', () => {
   // a single key.
   const boundaryKeys = ({ key: start, rangeEnd: end }: Permission): string[] => [`${start}\0`, end];
 
-  it('allows reading a range if and only if every key in it is readable', () => {
+  it('allows reading a range if and only if every key in it is readable', async () => {
     const cases = fc.tuple(fc.array(permission, { maxLength: 5 }), key, rangeEnd);
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([permissions, from, end]) => {
         fc.pre(end === '' || end === '\0' || end > from);
         const auth = createAuthStore(permissions);

@@ -59,11 +59,11 @@ const request: fc.Arbitrary<Request> = fc.oneof(
 );
 
 it.runIf(hasEtcd)('returns the same responses, revisions and events as a real etcd', async () => {
-  const seed = fc.sample(fc.nat(), 1)[0]!;
+  const seed = (await fc.sample(fc.nat(), { numRuns: 1 }))[0]!;
   const url = await startEtcd();
   const store = new MvccStore();
 
-  for (const [stepIndex, step] of fc.sample(request, { seed, numRuns: 500 }).entries()) {
+  for (const [stepIndex, step] of (await fc.sample(request, { seed, numRuns: 500 })).entries()) {
     const { ours, path, body } = applyStep(store, step);
     expect({ seed, stepIndex, body, response: await post(url, path, body) }).toEqual({
       seed,

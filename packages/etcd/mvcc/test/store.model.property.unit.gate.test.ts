@@ -324,7 +324,7 @@ function applyStep(store: MvccStore, [kind, request]: Step): Result<unknown> | u
   }
 }
 
-it('matches the naive model for any sequence of requests', () => {
+it('matches the naive model for any sequence of requests', async () => {
   const writes = [
     stepOfKind('put'),
     stepOfKind('put'),
@@ -335,7 +335,7 @@ it('matches the naive model for any sequence of requests', () => {
   ];
   const allKinds = (Object.keys(kinds) as (keyof Kinds)[]).map((kind) => stepOfKind(kind));
   const step = fc.oneof(...writes, ...writes, ...allKinds);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const harness = new Harness();
       for (const nextStep of steps) harness.run(nextStep);

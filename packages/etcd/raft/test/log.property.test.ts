@@ -1,7 +1,7 @@
 // Compares `Log` with a naive model, an array that keeps every entry. fast-check prints the seed on
 // failure.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Log } from '../src/log.js';
 import type { Entry } from '../src/index.js';
@@ -122,8 +122,8 @@ function expectMatchesModel(log: Log, model: Model): void {
 }
 
 describe('Log', () => {
-  it('matches a naive array model', () => {
-    fc.assert(
+  it('matches a naive array model', async () => {
+    await fc.assert(
       fc.property(stepsArbitrary, (stepList) => {
         const log = new Log(undefined, []);
         const model = new Model();
@@ -138,10 +138,10 @@ describe('Log', () => {
     );
   });
 
-  it('finds the same index in lastIndexWithTermAtMost as a linear search', () => {
+  it('finds the same index in lastIndexWithTermAtMost as a linear search', async () => {
     const terms = fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 20 });
     const query = fc.record({ index: fc.nat(25), term: fc.nat(12) });
-    fc.assert(
+    await fc.assert(
       fc.property(terms, query, (termIncrements, { index, term }) => {
         let currentTerm = 1;
         const entries = termIncrements.map((increment, i) =>

@@ -1,5 +1,5 @@
 // Invariants of `Progress` that hold for any sequence of events. fast-check prints the seed on failure.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Progress } from '../src/progress.js';
 
@@ -60,8 +60,8 @@ function applyStep(progress: Progress, step: Step): void {
 }
 
 describe('Progress', () => {
-  it('keeps its index and in-flight invariants under random events', () => {
-    fc.assert(
+  it('keeps its index and in-flight invariants under random events', async () => {
+    await fc.assert(
       fc.property(stepsArbitrary, (stepList) => {
         const progress = new Progress(10, limits);
         for (const step of stepList) {
@@ -78,8 +78,8 @@ describe('Progress', () => {
     );
   });
 
-  it('always resumes once the snapshot has finished and heartbeat replies arrive', () => {
-    fc.assert(
+  it('always resumes once the snapshot has finished and heartbeat replies arrive', async () => {
+    await fc.assert(
       fc.property(stepsArbitrary, (stepList) => {
         const progress = new Progress(10, limits);
         for (const step of stepList) applyStep(progress, step);

@@ -142,7 +142,7 @@ export function createSystemResolver(servers?: readonly string[]): DnsResolver {
     srv: (name) => resolver.resolveSrv(name),
     async address(host) {
       if (isIP(host) !== 0) return host;
-      if (servers === undefined) return (await lookup(host, { verbatim: false })).address;
+      if (servers === undefined) return (await lookup(host, { order: 'ipv4first' })).address;
       const [first] = await resolver.resolve4(host);
       if (first === undefined) throw new Error(`no address found for ${host}`);
       return first;

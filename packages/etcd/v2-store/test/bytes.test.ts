@@ -13,7 +13,7 @@ function createReader(bytes: Uint8Array): ByteReader {
 }
 
 describe('ByteWriter and ByteReader', () => {
-  it('round-trips integers up to 2^53 - 1, floats, IDs and strings', () => {
+  it('round-trips integers up to 2^53 - 1, floats, IDs and strings', async () => {
     const value = fc.record({
       integer: fc.maxSafeNat(),
       float: fc.double({ noNaN: true }),
@@ -23,7 +23,7 @@ describe('ByteWriter and ByteReader', () => {
         .map((bytes) => Buffer.from(bytes).toString('latin1')),
       id: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value), (values) => {
         const writer = new ByteWriter();
         for (const item of values) {

@@ -62,10 +62,10 @@ describe('snapshots', () => {
     );
   });
 
-  it('restores from chunks split at any position', () => {
+  it('restores from chunks split at any position', async () => {
     const store = createSampleStore();
     const bytes = concatChunks(takeSnapshot(store));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(bytes.length), { maxLength: 20 }), (splitPoints) => {
         const offsets = [0, ...splitPoints.sort((a, b) => a - b), bytes.length];
         const chunks = offsets.slice(1).map((end, i) => bytes.subarray(offsets[i], end));

@@ -81,11 +81,11 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('Store against the naive model', () => {
-  it('agrees at every step of any command sequence', () => {
+  it('agrees at every step of any command sequence', async () => {
     const seed = Number(process.env['STORE_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
     console.info(`store model property: STORE_SEED=${seed}`);
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(stepArbitrary, { minLength: 1, maxLength: 60, size: 'max' }),
         (steps) => {

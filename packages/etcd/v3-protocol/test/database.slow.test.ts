@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DatabaseContent, StoredRevision } from '../src/index.js';
 import {
@@ -47,7 +47,7 @@ function readDatabase(
 }
 
 describe('a written database', () => {
-  it('round-trips its revisions, leases and progress', () => {
+  it('round-trips its revisions, leases and progress', async () => {
     const value = fc.tuple(fc.constantFrom('', 'a', '\u00ff'), fc.nat(9_000));
     const change = fc.record({ value, deleted: fc.boolean(), lease: fc.bigInt(-9n, 9n) });
     const lease = fc.record({ id: fc.bigInt(-99n, 99n), ttl: fc.nat(), remainingTtl: fc.nat() });
@@ -58,7 +58,7 @@ describe('a written database', () => {
       appliedTerm: fc.nat(),
     });
     const inputs = fc.tuple(fc.array(change, { maxLength: 200 }), leases, progressValues);
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, ([changes, sampleLeases, sampleProgress]) => {
         const revisions = changes.map(
           ({ value: [text, repeatCount], deleted, lease: id }, index) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   JsonError,
@@ -27,12 +27,12 @@ import { arbitraryMessage } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 describe.each(messageTypes)('$name', (type) => {
-  it('round-trips through JSON, as a whole and in chunks', () => {
+  it('round-trips through JSON, as a whole and in chunks', async () => {
     const inputs = fc.tuple(
       fc.array(arbitraryMessage(type), { maxLength: 3 }),
       fc.integer({ min: 1, max: 50 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, ([messages, chunkLength]) => {
         const texts = messages.map((message) => writeJson(type, message));
         expect(texts.map((text) => readJson(type, text))).toEqual(messages);
@@ -231,14 +231,14 @@ describe('JSON decoding', () => {
     expect(() => readJson(putRequest, body)).toThrow(new JsonError(message));
   });
 
-  it('throws only JsonError for arbitrary text', () => {
+  it('throws only JsonError for arbitrary text', async () => {
     const characters = fc.constantFrom(
       ...'{}[]":,\\ \n\'0e-+.ntrufalsé'.split(''),
       '"key"',
       '"YQ=="',
       '\u0000',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(characters, { maxLength: 30 }), (tokens) => {
         const text = tokens.join('');
         try {

@@ -1,5 +1,5 @@
 // Encoding large messages in parts, as protobuf and as JSON.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { keyValue, rangeResponse, txnResponse, writeJson, writeJsonInParts } from '../src/index.js';
 import type { LongMessage, MessageType } from '../src/index.js';
@@ -29,9 +29,9 @@ const kvs = Array.from({ length: 30_000 }, (_, index) => {
 });
 
 describe.each(messageTypes)('$name', (type) => {
-  it('encodes to the same JSON with any part size', () => {
+  it('encodes to the same JSON with any part size', async () => {
     const inputs = fc.tuple(arbitraryMessage(type), fc.integer({ min: 1, max: 300 }));
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, ([message, length]) => {
         const parts = [...jsonChunks(type, message, length)];
         expect(parts.join('')).toBe(writeJson(type, message));
@@ -39,9 +39,9 @@ describe.each(messageTypes)('$name', (type) => {
     );
   });
 
-  it('encodes to the same bytes with any part size', () => {
+  it('encodes to the same bytes with any part size', async () => {
     const inputs = fc.tuple(arbitraryMessage(type), fc.integer({ min: 1, max: 300 }));
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, ([message, partBytes]) => {
         const parts = readParts(finishMeasuring(encodeInParts(type, message, partBytes)));
         expect(Buffer.concat(parts)).toEqual(type.encode(message));

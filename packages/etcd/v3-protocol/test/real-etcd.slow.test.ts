@@ -1,6 +1,6 @@
 // Checks the codecs against a real etcd. etcd must accept the requests that Corral encodes, and its
 // responses must survive decoding and re-encoding.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MessageType, Rpc, Sparse, WireError } from '../src/index.js';
@@ -82,7 +82,7 @@ describe.skipIf(etcdMissingReason !== undefined)('a real etcd', () => {
       revision: 0,
     }));
     await fc.assert(
-      fc.asyncProperty(requests, async (request) => {
+      fc.property(requests, async (request) => {
         await expectSameResponse(rpcs.range, request);
       }),
     );
@@ -135,7 +135,7 @@ describe.skipIf(etcdMissingReason !== undefined)('a real etcd', () => {
     const byte = fc.oneof(fc.constantFrom(...tags), fc.nat(4), fc.nat(255));
     const errorPrefix = 'grpc: error unmarshalling request: ';
     await fc.assert(
-      fc.asyncProperty(fc.array(byte, { maxLength: 14 }), async (byteValues) => {
+      fc.property(fc.array(byte, { maxLength: 14 }), async (byteValues) => {
         const bytes = Buffer.from(byteValues);
         const { status, message } = await etcd.grpc(rpcs.range.path, bytes);
         const etcdError = status === 13 ? message.slice(errorPrefix.length) : '';

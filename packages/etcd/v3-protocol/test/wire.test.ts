@@ -1,5 +1,5 @@
 import type { TxnRequest } from '@corral/mvcc';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   WireError,
@@ -25,8 +25,8 @@ function hex(text: string): Buffer {
 }
 
 describe.each(messageTypes)('$name', (type) => {
-  it('round-trips through protobuf', () => {
-    fc.assert(
+  it('round-trips through protobuf', async () => {
+    await fc.assert(
       fc.property(arbitraryMessage(type), (message) => {
         expect(type.decode(type.encode(message))).toEqual(message);
       }),
@@ -39,8 +39,8 @@ describe.each(messageTypes)('$name', (type) => {
     expect(type.encode({})).toHaveLength(type.name === 'Compare' ? 2 : 0);
   });
 
-  it('throws only WireError for arbitrary bytes', () => {
-    fc.assert(
+  it('throws only WireError for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
           type.decode(bytes);

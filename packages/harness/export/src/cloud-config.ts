@@ -1,6 +1,6 @@
 // Exports a cluster as cloud-config files. Each is the user's original file plus a unit that runs
 // etcd in a container, because current Linux distributions no longer ship etcd2.
-import { groupBy, quoteUnitFileWord } from '@corral/kit';
+import { quoteUnitFileWord } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, dataOmissions } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
@@ -56,11 +56,13 @@ export const cloudConfigWriter: Writer = (cluster) => {
 
 function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
   return [membersOf(cluster), proxiesOf(cluster)].flatMap((roleNodes) => {
-    const groups = groupBy(roleNodes, ({ cloudConfig, asked = {} }) =>
+    const groups = Map.groupBy(roleNodes, ({ cloudConfig, asked = {} }) =>
       JSON.stringify([cloudConfig, Object.entries(asked).sort()]),
     );
-    return [...groups.values()].map((nodes) => {
-      const role = nodes[0].role === 'member' ? 'central' : 'worker';
+    return [...groups.values()].flatMap(([first, ...others]) => {
+      if (first === undefined) return [];
+      const nodes = [first, ...others] as const;
+      const role = first.role === 'member' ? 'central' : 'worker';
       return { file: `${groups.size === 1 ? role : nameGroup(nodes)}.yaml`, nodes };
     });
   });

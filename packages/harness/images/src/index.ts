@@ -92,7 +92,7 @@ export type BuildOptions = {
   /** An image with Node and apt to build on, instead of bootstrapping Debian on the host. */
   readonly base?: string | undefined;
   /**
-   * Whether to pull the base image (`base`, or node:24-trixie-slim) from a registry. If true, it
+   * Whether to pull the base image (`base`, or node:26-trixie-slim) from a registry. If true, it
    * is always pulled. If false, no image is pulled. If unset, it is pulled only when it is
    * missing, and the host is a Mac or has no tool to bootstrap Debian.
    */

@@ -15,7 +15,7 @@ export const contentLabel = 'io.corral.image.content';
 export const baseLabel = 'io.corral.image.base';
 
 /** The base image that `--pull` fetches when `--base` is not given. */
-export const defaultBaseImage = 'node:24-trixie-slim';
+export const defaultBaseImage = 'node:26-trixie-slim';
 
 /**
  * The name of the root image, the minimal Debian that the node image is built on. It takes the

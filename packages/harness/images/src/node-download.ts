@@ -39,11 +39,11 @@ type DownloadOptions = ToolSearch & Pick<ToolCommand, 'signal' | 'onLine'>;
  * The Node version to download. It is pinned with checksums, because the binary runs as root in every
  * container node.
  */
-const nodeVersion = '24.24.0';
+const nodeVersion = '26.15.1';
 const integrityByArch: Readonly<Record<string, string>> = {
-  x64: 'sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==',
+  x64: 'sha512-82fwYN3CqtVzekJVN9X42nvUc15qwR7kfgT0+njmxH/edUbwyqicOE+8pZ0CMxFqb1lZRi6kUjpoN7JQ5fkmLQ==',
   arm64:
-    'sha512-pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==',
+    'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
 };
 
 export const downloadReason = `${process.execPath} needs libraries that an image lacks`;

@@ -25,8 +25,8 @@ it.each(imageTargets)(
 
     const error = await catchClusterError(() => buildImages(fake.engine, { targets: [target] }));
 
-    expect(fake.requests.at(-1)?.query).toEqual({ fromImage: 'node', tag: '24-trixie-slim' });
-    expect(error.remedies[0]).toContain('docker pull node:24-trixie-slim');
+    expect(fake.requests.at(-1)?.query).toEqual({ fromImage: 'node', tag: '26-trixie-slim' });
+    expect(error.remedies[0]).toContain('docker pull node:26-trixie-slim');
     expect(error.remedies.join()).not.toMatch(/apt-get|--runtime process/);
   },
 );
@@ -36,14 +36,14 @@ it('reports the missing base image if it must not pull', async () => {
 
   const error = await catchClusterError(() => buildImages(fake.engine, { targets, pull: false }));
 
-  expect(error.message).toBe('the base image node:24-trixie-slim is not on this machine');
+  expect(error.message).toBe('the base image node:26-trixie-slim is not on this machine');
   expect(error.remedies.join()).not.toContain('mmdebstrap');
   expect(fake.routes).not.toContain('POST /images/create');
 });
 
 it('neither uses nor replaces a base image of another architecture', async () => {
   await using fake = await FakeEngine.start({
-    'GET /images/node:24-trixie-slim/json': { json: image },
+    'GET /images/node:26-trixie-slim/json': { json: image },
     'GET /version': { json: { Arch: 'arm64' } },
   });
 

@@ -84,7 +84,7 @@ it('pulls the default base image if no bootstrap tool is installed, unless `pull
     buildImages(fake.engine, { ...options, pull: false }),
   );
 
-  expect(pullError.message).toBe(`cannot pull node:24-trixie-slim: ${registryError}`);
+  expect(pullError.message).toBe(`cannot pull node:26-trixie-slim: ${registryError}`);
   expect(noPullError.message).toContain(
     'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
   );

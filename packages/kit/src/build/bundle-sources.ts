@@ -39,7 +39,7 @@ export async function bundleSources(
     input: typeof entry === 'string' ? entryId : entry,
     platform: 'node',
     tsconfig: false,
-    // These settings match the tsconfig files. All supported Node versions can run this target.
+    // The target is older than that of the tsconfig files, because some bundles run in browsers or in older node images.
     transform: {
       target: 'es2023',
       typescript: { onlyRemoveTypeImports: true },

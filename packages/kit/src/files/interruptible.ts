@@ -35,7 +35,7 @@ export function openInput(path: string, { signal }: OpenInputOptions = {}): Read
 export function readInterruptibly<T>(stats: Stats | undefined, read: () => T): T {
   if (stats === undefined || !mayBlock(stats)) return read();
   const handlers = (['SIGINT', 'SIGTERM'] as const).map((signal) => {
-    const listeners = process.rawListeners(signal) as NodeJS.SignalsListener[];
+    const listeners = process.rawListeners(signal) as (() => void)[];
     process.removeAllListeners(signal);
     return { signal, listeners };
   });

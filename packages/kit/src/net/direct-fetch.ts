@@ -2,7 +2,7 @@
 // NODE_USE_ENV_PROXY=1 is set, and it has no option against that.
 import type { Agent, IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import { createHttpsAgent } from './tls-connect.js';
+import { createHttpsAgent } from './https-agent.js';
 
 export type DirectFetchOptions = {
   readonly method?: string;

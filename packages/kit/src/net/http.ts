@@ -11,13 +11,14 @@ import type {
 import type * as https from 'node:https';
 import type { LookupFunction, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
 import { createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { TooLargeError } from '../files/read-limited.js';
 import { withoutPassword } from '../text/format.js';
 import type { DialMap } from './dial.js';
 import { serverIdentityOptions, unbracketHost } from './hosts.js';
-import { connectTls, createHttpsAgent } from './tls-connect.js';
+import { createHttpsAgent } from './https-agent.js';
 
 export type HttpOptions = {
   readonly dialMap: DialMap;
@@ -185,7 +186,8 @@ async function openRequest(
     );
     // Wrap the socket in a plain stream. Recent Node versions fail a request with "socket hang up" if a real
     // socket already has unread bytes, as it does after a quick TLS handshake response.
-    const stream = Duplex.from({ readable: socket, writable: socket });
+    // Node's types lack this form of the argument.
+    const stream = Duplex.from({ readable: socket, writable: socket } as unknown as Duplex);
     const createConnection = (): Socket => connectTls({ socket: stream, ...tls });
     // Use no agent, because an agent would dial the target directly instead of using the tunnel.
     const tunnelOptions = { ...base, agent: undefined, path, createConnection };

@@ -12,8 +12,7 @@ export const linuxUnixSockets: UnixSockets = { daemonLock, shortenPath };
 
 function daemonLock(dir: string): DaemonLock {
   const hash = createHash('sha256').update(dir).digest('hex');
-  // Pad the name to the maximum length, so that all Node versions use the same address. Node 20 would add its
-  // own padding to a shorter name.
+  // Pad the name to the maximum length, because running daemons of earlier releases listen on that address.
   const socketPath = `\0corral-${hash}`.padEnd(pathBytesMax + 1, '.');
   return {
     socketPath,

@@ -33,7 +33,7 @@ export function shellQuote(text: string): string {
   return /^[\w.,:/@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Escapes text for a regular expression of JavaScript or Go. Node 20 lacks `RegExp.escape`. */
+/** Escapes text for a regular expression of Go. Unlike `RegExp.escape`, it leaves the text readable in a command. */
 export function escapeRegExp(text: string): string {
   return text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 }

@@ -45,7 +45,7 @@ export function createIdentity(name: string): Identity {
 
 /** Returns the key in PEM format. */
 export function exportPrivateKey({ privateKey }: Identity): string {
-  return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return privateKey.export({ type: 'pkcs8', format: 'pem' });
 }
 
 /** Returns the certificate in PEM format. */

@@ -1,5 +1,5 @@
 // Tests that seeded streams are reproducible, evenly distributed and independent by label.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomPrng, seededPrng } from '../../src/seams/prng.js';
 
@@ -33,8 +33,8 @@ function referenceSplitmix(seed: bigint): bigint[] {
 }
 
 describe('seededPrng', () => {
-  it('matches xoshiro128** seeded by splitmix32, for any 32-bit seed', () => {
-    fc.assert(
+  it('matches xoshiro128** seeded by splitmix32, for any 32-bit seed', async () => {
+    await fc.assert(
       fc.property(fc.nat(0xffff_ffff), (seed) => {
         const next = referenceXoshiro(
           referenceSplitmix(BigInt(seed)) as [bigint, bigint, bigint, bigint],

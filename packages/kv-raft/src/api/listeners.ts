@@ -248,7 +248,9 @@ export class ClientListeners {
       if (this.#protocolDetector === undefined) serveHttp1();
       else this.#protocolDetector.choose(socket, passToNode, serveHttp1);
     });
-    server.on('request', (request, response) => this.#onRequest(request, response));
+    server.on('request', (request: IncomingMessage, response: ServerResponse) =>
+      this.#onRequest(request, response),
+    );
     return new Promise((resolve, reject) => {
       server.once('error', reject);
       server.listen({ host, port, backlog: listenBacklog }, () => {

@@ -2,7 +2,8 @@
 // after the response, because even a paused process accepts TCP connections.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { connectTls, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
+import { connect as connectTls } from 'node:tls';
+import { serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions } from '@corral/kit';
 import { decodeHelloResponse, encodeJson, frameType, decodeLevel } from './codec.js';
 import type { Hello, HelloResponse } from './codec.js';
@@ -110,8 +111,8 @@ function openSocket(
   const name = unbracketHost(hostname);
   const secure = protocol === 'https:';
   const peerPort = Number(port === '' ? (secure ? 443 : 80) : port);
-  const target = { host: dialMap(name), port: dialPorts?.get(peerPort) ?? peerPort };
-  if (!secure) return { socket: connect({ ...target, noDelay: true }), upEvent: 'connect' };
+  const target = { host: dialMap(name), port: dialPorts?.get(peerPort) ?? peerPort, noDelay: true };
+  if (!secure) return { socket: connect(target), upEvent: 'connect' };
   const socket = connectTls({
     ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),

@@ -1,5 +1,5 @@
 // Which keys a role may access.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rootRole } from '../../src/auth/auth-data.js';
 import { permits } from '../../src/auth/permissions.js';
@@ -111,13 +111,13 @@ describe('a role', () => {
     expect(permits(rootRole, { method: 'DELETE', key: '/', ...recursively })).toBe(true);
   });
 
-  it('never permits a key outside the prefixes of its patterns', () => {
+  it('never permits a key outside the prefixes of its patterns', async () => {
     const segment = fc.string({ minLength: 1 }).filter((text) => !text.includes('/'));
     const key = fc.array(segment, { minLength: 1 }).map((parts) => `/b/${parts.join('/')}`);
     const pattern = fc.string().map((rest) => `/a${rest}`);
     const method = fc.constantFrom<KeyAccess['method']>('GET', 'HEAD', 'PUT', 'POST', 'DELETE');
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(pattern),
         key,

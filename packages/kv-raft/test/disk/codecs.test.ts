@@ -1,6 +1,6 @@
 // Tests that entries, requests and records round-trip through their encodings, and that invalid
 // bytes are rejected.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeEntries,
@@ -70,8 +70,8 @@ const request: fc.Arbitrary<Request> = fc.oneof(
 );
 
 describe('entry blocks', () => {
-  it('round-trips any entries', () => {
-    fc.assert(
+  it('round-trips any entries', async () => {
+    await fc.assert(
       fc.property(block, (logEntries) => {
         expect(decodeEntries(encodeEntries(logEntries))).toEqual(logEntries);
       }),
@@ -143,8 +143,8 @@ describe('entry blocks', () => {
     ).toBe('E_ENTRY_BLOCK');
   });
 
-  it('fails only with E_ENTRY_BLOCK on a truncated or corrupted block', () => {
-    fc.assert(
+  it('fails only with E_ENTRY_BLOCK on a truncated or corrupted block', async () => {
+    await fc.assert(
       fc.property(block, fc.nat(), fc.nat({ max: 255 }), (logEntries, offset, byte) => {
         const bytes = Buffer.from(encodeEntries(logEntries));
         const truncated = bytes.subarray(0, offset % bytes.length);
@@ -176,8 +176,8 @@ describe('entry blocks', () => {
 });
 
 describe('request encoding', () => {
-  it('round-trips any request and its ID', () => {
-    fc.assert(
+  it('round-trips any request and its ID', async () => {
+    await fc.assert(
       fc.property(
         request,
         safeInteger,
@@ -199,8 +199,8 @@ describe('request encoding', () => {
     expect(readRequestId(encodeRequest(id, { kind: 'barrier' }))).toEqual(id);
   });
 
-  it('reports a request as valid exactly when it can be decoded', () => {
-    fc.assert(
+  it('reports a request as valid exactly when it can be decoded', async () => {
+    await fc.assert(
       fc.property(request, fc.nat(), (original, offset) => {
         const encoded = encodeRequest({ session: 1, sequence: 2, low: 1 }, original);
         const truncated = encoded.subarray(0, offset % encoded.length);
@@ -270,8 +270,8 @@ describe('request encoding', () => {
     expect(readSetPathUnder(encodeRequest(id, { kind: 'barrier' }), '/0/members')).toBeUndefined();
   });
 
-  it('rejects invalid bytes with E_REQUEST_BYTES', () => {
-    fc.assert(
+  it('rejects invalid bytes with E_REQUEST_BYTES', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const unknownKind = Buffer.from([99, ...bytes]);
 

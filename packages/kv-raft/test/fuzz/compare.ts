@@ -107,13 +107,11 @@ function sortNodes(listing: string): unknown {
 }
 
 function maskVariableParts(body: string): string {
-  return (
-    body
-      // In a redirect URL, Corral has replaced the invalid byte %FF with U+FFFD, and etcd has not.
-      .replaceAll('%EF%BF%BD', '%FF')
-      .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
-      .replace(/"ttl":-?\d+/g, '"ttl":"*"')
-  );
+  return body
+    // In a redirect URL, Corral has replaced the invalid byte %FF with U+FFFD, and etcd has not.
+    .replaceAll('%EF%BF%BD', '%FF')
+    .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
+    .replace(/"ttl":-?\d+/g, '"ttl":"*"');
 }
 
 function isWatch(spec: RawRequest, response: IncomingMessage): boolean {

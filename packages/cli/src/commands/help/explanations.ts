@@ -249,7 +249,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     exitCode: 5,
     meaning: 'Corral or its nodes cannot run on this system.',
     causes: [
-      'All commands and the test library require Node 20.19+, 22.12+ or 24+.',
+      'All commands and the test library require Node 26 or later.',
       'Process nodes require Linux or WSL2, for /proc, abstract sockets, and loopback addresses that work without setup.',
       'On macOS, corral run and corral try need --runtime docker for worker nodes, and for more than 7 central nodes.',
       'Container nodes require a Docker daemon on this machine, because their ports are published on its loopback address. The daemon must support cgroups, because the nodes run systemd.',

@@ -1,6 +1,6 @@
 // Property tests of unit placement on random clusters. The results are checked against brute-force
 // rules that compare every pair of units.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { planScheduling } from '../../src/engine/scheduler.js';
 import { desiredUnitsOn } from '../../src/engine/desired-units.js';
@@ -87,8 +87,8 @@ function fits(job: Job, id: string, assignments: SchedulingState): boolean {
   );
 }
 
-it('never places conflicting units together, or any unit on an absent machine', () => {
-  fc.assert(
+it('never places conflicting units together, or any unit on an absent machine', async () => {
+  await fc.assert(
     fc.property(clusterArbitrary, (before) => {
       const after = runRound(before);
       for (const job of after.jobs.values()) {
@@ -121,8 +121,8 @@ const conflictsWithIndirectPeer = buildCluster(
   },
 );
 
-it('places every unit that fits within two rounds, and eventually stops moving units', () => {
-  fc.assert(
+it('places every unit that fits within two rounds, and eventually stops moving units', async () => {
+  await fc.assert(
     fc.property(clusterArbitrary, (before) => {
       const after = runRound(runRound(before));
       const waiting = [...after.jobs.values()].filter(
@@ -162,8 +162,8 @@ const yieldsToAnotherGlobal = buildCluster(
   },
 );
 
-it('never displaces a global unit with a newly placed one', () => {
-  fc.assert(
+it('never displaces a global unit with a newly placed one', async () => {
+  await fc.assert(
     fc.property(clusterArbitrary, (before) => {
       const after = runRound(before);
       const jobs = [...after.jobs].map(([name, job]): [string, Job] => {
@@ -181,8 +181,8 @@ it('never displaces a global unit with a newly placed one', () => {
   );
 });
 
-it('makes the same decisions regardless of the order of units and machines', () => {
-  fc.assert(
+it('makes the same decisions regardless of the order of units and machines', async () => {
+  await fc.assert(
     fc.property(clusterArbitrary, (before) => {
       const reversed = {
         ...before,

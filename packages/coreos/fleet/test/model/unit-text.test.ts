@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
@@ -59,7 +59,7 @@ describe('unitFile', () => {
     expect(normalize(text)).toBe(text);
   });
 
-  it('leaves normalized text unchanged', () => {
+  it('leaves normalized text unchanged', async () => {
     const fragment = fc.constantFrom(
       '[A]',
       '[B]\n',
@@ -75,7 +75,7 @@ describe('unitFile', () => {
       '\r\n',
       'z= 1\n',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fragment, { maxLength: 30 }), (fragments) => {
         let normalized: string;
         try {

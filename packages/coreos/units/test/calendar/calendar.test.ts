@@ -1,5 +1,5 @@
 // Calendar expressions of timers. The expected times come from systemd-analyze(1), version 252.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseCalendar } from '../../src/calendar/calendar.js';
 import { nextElapse } from '../../src/calendar/next-elapse.js';
@@ -77,7 +77,7 @@ describe('nextElapse', () => {
     },
   );
 
-  it('agrees with a minute-by-minute search on random calendar expressions', () => {
+  it('agrees with a minute-by-minute search on random calendar expressions', async () => {
     const range = (to: number) =>
       fc
         .tuple(fc.integer({ min: 0, max: to }), fc.integer({ min: 0, max: to }), fc.integer())
@@ -92,7 +92,7 @@ describe('nextElapse', () => {
     const weekdays = fc.subarray([0, 1, 2, 3, 4, 5, 6], { minLength: 1 });
     const time = fc.integer({ min: 0, max: 4_000_000_000 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(weekdays, range(23), range(59), time, (days, hours, minutes, seconds) => {
         const text = `${days.map((day) => names[day]).join(',')} ${hours.text}:${minutes.text}`;
         const matches = (date: Date): boolean =>

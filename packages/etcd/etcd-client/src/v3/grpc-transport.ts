@@ -3,6 +3,7 @@
 // only over gRPC, and the gateway rejects certificates that have a common name.
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { Readable } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
 import {
   httpStatusOf,
   readJson,
@@ -15,13 +16,7 @@ import {
 } from '@corral/v3-protocol';
 import type { Failure, Rpc } from '@corral/v3-protocol';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
-import {
-  connectTls,
-  runAfterIo,
-  serverIdentityOptions,
-  systemClock,
-  unbracketHost,
-} from '@corral/kit';
+import { runAfterIo, serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
 import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,
@@ -31,6 +26,9 @@ import type {
   HttpResult,
   OpenResult,
 } from '../http-transport.js';
+
+/** Keep-alive, as in the HTTP/1.1 transport, lets an idle watch notice that the member's machine is gone. */
+const tcpOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 1_000 };
 
 type AnyRpc = Rpc<object, object>;
 type ConnectResult = ClientHttp2Session | 'no http2' | Error;
@@ -190,10 +188,7 @@ export class GrpcTransport implements Transport {
         host: dialMap?.(name) ?? name,
         port: port === '' ? 443 : Number(port),
         ALPNProtocols: ['h2', 'http/1.1'],
-        // Enable TCP keep-alive, as the HTTP/1.1 transport does, so that an idle watch notices when the
-        // member's machine is gone.
-        keepAlive: true,
-        keepAliveInitialDelay: 1_000,
+        ...tcpOptions,
         ...toTlsOptions(this.#options),
         ...serverIdentityOptions(name, this.#options.takesAnyCertificate),
       });

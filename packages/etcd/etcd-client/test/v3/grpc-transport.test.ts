@@ -28,7 +28,7 @@ async function listen(fakeServer: Server): Promise<string> {
 
 const startMember = (handle: StreamHandler): Promise<string> => {
   const fakeServer = createSecureServer({ ...serverTlsOptions, allowHTTP1: true });
-  fakeServer.on('stream', (stream, headers) => {
+  fakeServer.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
     stream.on('error', () => undefined);
     stream.resume();
     stream.once('end', () => handle(stream, headers));

@@ -1,5 +1,5 @@
 // Tests HPACK decoding with the RFC's examples, our encoder's output, and invalid input.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder, HpackError } from '../../src/hpack/decoder.js';
 import { encodeFields } from '../../src/hpack/encoder.js';
@@ -97,9 +97,9 @@ it('rejects a block whose repeated table references exceed the header list limit
   );
 });
 
-it('throws nothing but HpackError for arbitrary bytes', () => {
+it('throws nothing but HpackError for arbitrary bytes', async () => {
   const decoder = new HpackDecoder(generousLimits);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       try {
         decoder.decode(Buffer.from(bytes), 0, bytes.length);
@@ -110,13 +110,13 @@ it('throws nothing but HpackError for arbitrary bytes', () => {
   );
 });
 
-it('decodes what the encoder writes', () => {
+it('decodes what the encoder writes', async () => {
   const text = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
     maxLength: 300,
   });
   const fieldName = fc.constantFrom('content-type', ':status', 'x-other');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fieldName, fc.oneof(text, fc.constant('200')))), (fields) => {
       const block = encodeFields(fields);
       const decoded = new HpackDecoder(generousLimits).decode(block, 0, block.length);

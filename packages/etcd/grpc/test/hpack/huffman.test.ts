@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHuffman } from '../../src/hpack/huffman.js';
 
@@ -26,8 +26,8 @@ it.each([
   expect(decode(hex)).toBeUndefined();
 });
 
-it('returns a string of bounded length, or undefined, for arbitrary bytes', () => {
-  fc.assert(
+it('returns a string of bounded length, or undefined, for arbitrary bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       const text = decodeHuffman(bytes, 0, bytes.length);
       expect((text ?? '').length).toBeLessThanOrEqual((bytes.length * 8) / 5);

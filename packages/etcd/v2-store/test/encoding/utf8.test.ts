@@ -13,8 +13,8 @@ function decode(bytes: readonly number[]): string | undefined {
 }
 
 describe('UTF-8', () => {
-  it("matches Node's encoding for every well-formed string", () => {
-    fc.assert(
+  it("matches Node's encoding for every well-formed string", async () => {
+    await fc.assert(
       fc.property(anyString({ maxLength: 200 }), (text) => {
         expect(Buffer.from(encode(text))).toEqual(Buffer.from(text, 'utf8'));
         const bytes = encode(text);
@@ -23,12 +23,12 @@ describe('UTF-8', () => {
     );
   });
 
-  it('round-trips any sequence of UTF-16 code units, including lone surrogates', () => {
+  it('round-trips any sequence of UTF-16 code units, including lone surrogates', async () => {
     const unit = fc.oneof(
       fc.integer({ min: 0xd700, max: 0xe0ff }),
       fc.integer({ max: 0xffff, min: 0 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(unit, { maxLength: 50 }), (units) => {
         const text = String.fromCharCode(...units);
         const bytes = encode(text);

@@ -1,6 +1,6 @@
 // Generates well-formed strings from all of Unicode. `fc.string({ unit: 'binary' })` does the same,
 // but first spends seconds on a table of every code point.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const surrogates = { first: 0xd800, count: 0x800 };
 const unit = fc.nat(0x10ffff - surrogates.count).map(

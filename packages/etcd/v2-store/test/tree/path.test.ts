@@ -33,9 +33,9 @@ describe('cleanPath', () => {
     expect(cleanPath(input)).toBe(expected);
   });
 
-  it('is idempotent and removes all empty and dot segments', () => {
+  it('is idempotent and removes all empty and dot segments', async () => {
     const segment = fc.constantFrom('', '.', '..', 'a', 'b.c', '.d', 'ü');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(segment), (segments) => {
         const cleaned = cleanPath(segments.join('/'));
         expect(cleanPath(cleaned)).toBe(cleaned);
@@ -66,8 +66,8 @@ describe('path helpers', () => {
 });
 
 describe('compareNames', () => {
-  it('orders names by their UTF-8 bytes', () => {
-    fc.assert(
+  it('orders names by their UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(anyString(), anyString(), (left, right) => {
         const byBytes = Buffer.compare(Buffer.from(left), Buffer.from(right));
         expect(Math.sign(compareNames(left, right))).toBe(byBytes);

@@ -11,11 +11,11 @@ function removeDirectoryWith(paths: readonly string[]): RemovedNames | undefined
 }
 
 describe('RemovedNames', () => {
-  it('includes exactly the paths that were in the directory', () => {
+  it('includes exactly the paths that were in the directory', async () => {
     const path = fc
       .array(fc.constantFrom('a', 'b', 'ab', '_h'), { minLength: 1, maxLength: 4 })
       .map((names) => names.join('/'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(path, { maxLength: 6 }), path, (paths, query) => {
         const existed = paths.some(
           (candidate) => candidate === query || candidate.startsWith(`${query}/`),

@@ -18,13 +18,13 @@ function drain(heap: TtlHeap): string[] {
 }
 
 describe('TtlHeap', () => {
-  it('orders nodes by expiration, then createdIndex, after any sequence of changes', () => {
+  it('orders nodes by expiration, then createdIndex, after any sequence of changes', async () => {
     const change = fc.record({
       kind: fc.constantFrom('add', 'move', 'remove'),
       entryIndex: fc.nat(30),
       expiration: fc.nat(5),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 80, size: 'max' }), (changes) => {
         const heap = new TtlHeap();
         const entries: TtlEntry[] = [];

@@ -1,5 +1,5 @@
 // Generates random messages of any type from its field table.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Field, MessageTable } from '../../src/wire/field.js';
 
 type Message = Record<string, unknown>;

@@ -121,21 +121,26 @@ expect.extend({
   },
 });
 
+/** What vitest's own matchers return in this assertion, which is a promise after `poll`, `resolves` or `rejects`. */
+type AssertionResult<Assertion> = Assertion extends { toBeDefined: () => infer Result }
+  ? Result
+  : undefined;
+
 declare module 'vitest' {
   // The type parameters are left out, because vitest 4 and 5 declare different ones.
   interface Matchers {
     /** Asserts that some sequential order of the operations, consistent with real time, explains every response. */
-    toBeLinearizable: () => void;
+    toBeLinearizable: () => AssertionResult<this>;
     /**
      * Asserts that the final reads found every acknowledged write, or a later write to the same key.
      * Duplicated and invented IDs fail too. With `.not`, asserts that a write was lost.
      */
-    toHaveLostNoAcknowledgedWrite: () => void;
+    toHaveLostNoAcknowledgedWrite: () => AssertionResult<this>;
     /**
      * Asserts that clients that were trying to write never went `limit` or longer without an
      * acknowledged write, and that the workload did not stop during an outage.
      */
-    toHaveWriteGapBelow: (limit: Duration) => void;
+    toHaveWriteGapBelow: (limit: Duration) => AssertionResult<this>;
   }
 }
 

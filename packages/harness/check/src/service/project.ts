@@ -1,5 +1,4 @@
 // The services of the user's project, their groups of replicas, and the nodes that the clients use.
-import { groupBy } from '@corral/kit';
 import type { Layout } from '../engine/layout.js';
 
 /** A Compose service or a unit that keeps running. */
@@ -60,7 +59,7 @@ export function listWatchedUnits({ services }: ServiceLayout, node: string): rea
 }
 
 export function listGroups(services: readonly Service[]): readonly (readonly Service[])[] {
-  return [...groupBy(services, ({ group }) => group).values()];
+  return [...Map.groupBy(services, ({ group }) => group).values()];
 }
 
 /** The nodes of a group are certainly replicas if its units are among `namedUnits`, or if one service runs on them all. */

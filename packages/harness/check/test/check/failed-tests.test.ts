@@ -279,7 +279,9 @@ describe('the directory of a failed test', () => {
     throw new Error('no workload');
   });
 
-  test.fails('retried', { retry: 1 }, async ({ task }) => {
+  // vitest does not retry an expected failure, so this test passes in its last attempt.
+  test('retried', { retry: 2 }, async ({ task }) => {
+    if (task.result?.retryCount === 2) return;
     await (await startLoad({}, withNote(`retry ${task.result?.retryCount}`))).halt();
     throw new Error('unrelated');
   });

@@ -16,7 +16,7 @@ const clusters = new WeakMap<object, unknown>();
 onWorkloadStart(({ workload, cluster }) => clusters.set(workload, cluster));
 
 const hang = (): Promise<never> => new Promise(() => undefined);
-const nextTurn = (): Promise<void> => new Promise(setImmediate);
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 function createLoad(
   options: Partial<SetWorkloadOptions> = {},

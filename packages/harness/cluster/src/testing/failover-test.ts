@@ -25,77 +25,75 @@ export function createFailoverTest(testEnvironment: Environment) {
   // Keep the pools outside the fixture, so that all variants from `test.extend` share their clusters. vitest
   // sets up file-scoped fixtures again for each variant.
   const pools = new WeakMap<Environment, ClusterPool>();
-  return (
-    base
-      .extend('spec', defaultSpec)
-      /** The APIs that the test can use. CORRAL_API and the cluster narrow them down. */
-      .extend('apis', apiNames)
-      .extend('environment', { scope: 'file' }, testEnvironment)
-      .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
-        const pool =
-          pools.get(environment) ?? new ClusterPool((spec) => bootTestCluster(spec, environment));
-        pools.set(environment, pool);
-        onCleanup(() => pool.close());
-        return pool;
-      })
-      .extend(
-        'monitor',
-        async (
-          { environment, pool, spec: testSpec, apis: testApis, seed, task, skip, onTestFinished },
-          { onCleanup },
-        ) => {
-          const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
-          const api = readChoice(environment, 'CORRAL_API', apiNames);
-          const spec = {
-            ...(store && { store }),
-            ...(await withFileStore(locateClusterFile(testSpec))),
-          };
-          skip(
-            store !== undefined && spec.store !== store,
-            `this test needs the store "${spec.store}"`,
+  return base
+    .extend('spec', defaultSpec)
+    /** The APIs that the test can use. CORRAL_API and the cluster narrow them down. */
+    .extend('apis', apiNames)
+    .extend('environment', { scope: 'file' }, testEnvironment)
+    .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
+      const pool =
+        pools.get(environment) ?? new ClusterPool((spec) => bootTestCluster(spec, environment));
+      pools.set(environment, pool);
+      onCleanup(() => pool.close());
+      return pool;
+    })
+    .extend(
+      'monitor',
+      async (
+        { environment, pool, spec: testSpec, apis: testApis, seed, task, skip, onTestFinished },
+        { onCleanup },
+      ) => {
+        const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
+        const api = readChoice(environment, 'CORRAL_API', apiNames);
+        const spec = {
+          ...(store && { store }),
+          ...(await withFileStore(locateClusterFile(testSpec))),
+        };
+        skip(
+          store !== undefined && spec.store !== store,
+          `this test needs the store "${spec.store}"`,
+        );
+        const isSelected = (name: ApiName): boolean =>
+          (api ?? name) === name && (spec.store !== 'etcd' || name === 'v3');
+        skip(!testApis.some(isSelected), `this test needs the ${testApis.join(' or ')} API`);
+        const cluster = await pool.acquire(spec);
+        const apis = listServedApis(cluster.plan).filter(
+          (name) => testApis.includes(name) && isSelected(name),
+        );
+        if (apis.length === 0) {
+          pool.release(spec, cluster);
+          skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
+        }
+        const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
+        const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, environment);
+        const workloads = trackWorkloads(task);
+        let failure: Error | undefined;
+        // Throw the failure here and not in `onCleanup`, where vitest would report it twice.
+        onTestFinished(() => {
+          if (failure !== undefined) throw failure;
+        });
+        onCleanup(async () => {
+          const verdict = await checkInvariants(monitor, task, workloads).catch(
+            (error: unknown) =>
+              new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
           );
-          const isSelected = (name: ApiName): boolean =>
-            (api ?? name) === name && (spec.store !== 'etcd' || name === 'v3');
-          skip(!testApis.some(isSelected), `this test needs the ${testApis.join(' or ')} API`);
-          const cluster = await pool.acquire(spec);
-          const apis = listServedApis(cluster.plan).filter(
-            (name) => testApis.includes(name) && isSelected(name),
-          );
-          if (apis.length === 0) {
-            pool.release(spec, cluster);
-            skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
-          }
-          const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
-          const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, environment);
-          const workloads = trackWorkloads(task);
-          let failure: Error | undefined;
-          // Throw the failure here and not in `onCleanup`, where vitest would report it twice.
-          onTestFinished(() => {
-            if (failure !== undefined) throw failure;
-          });
-          onCleanup(async () => {
-            const verdict = await checkInvariants(monitor, task, workloads).catch(
-              (error: unknown) =>
-                new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
-            );
-            if (verdict instanceof Error) failure = verdict;
-            const isKept = await saveEvidenceIfFailed(failure);
-            if (isKept) return;
-            if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
-            else await cluster.down();
-          });
-          return monitor;
-        },
-      )
-      .extend('cluster', ({ monitor }) => monitor.cluster)
-      .extend('client', ({ monitor }) => monitor.client)
-      .extend(
-        'startWorkload',
-        ({ monitor }) =>
-          (options?: WorkloadOptions) =>
-            monitor.startWorkload(options),
-      )
-  );
+          if (verdict instanceof Error) failure = verdict;
+          const isKept = await saveEvidenceIfFailed(failure);
+          if (isKept) return;
+          if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
+          else await cluster.down();
+        });
+        return monitor;
+      },
+    )
+    .extend('cluster', ({ monitor }) => monitor.cluster)
+    .extend('client', ({ monitor }) => monitor.client)
+    .extend(
+      'startWorkload',
+      ({ monitor }) =>
+        (options?: WorkloadOptions) =>
+          monitor.startWorkload(options),
+    );
 }
 
 /**

@@ -1,6 +1,5 @@
 // Faults that are waiting for their target request: the planned fault of a run, and those added
 // with `failNext`.
-import { escapeRegExp } from '@corral/kit';
 import type { RequestFault, RequestFaultKind, RecordedRequest } from '../requests/types.js';
 
 export interface PendingFault {
@@ -67,5 +66,11 @@ export class PendingFaults {
 }
 
 function globToRegExp(name: string): RegExp {
-  return new RegExp(`^${name.split('*').map(escapeRegExp).join('.*')}$`, 's');
+  return new RegExp(
+    `^${name
+      .split('*')
+      .map((text) => RegExp.escape(text))
+      .join('.*')}$`,
+    's',
+  );
 }

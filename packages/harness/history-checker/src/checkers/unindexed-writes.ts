@@ -15,8 +15,8 @@ export function assignWritersByValue(
     (version) => version.writer === undefined && !version.isUnchecked,
   );
   if (unmatchedVersions.length === 0) return unindexedWrites;
-  const writesByValue = groupBy(unindexedWrites, (step) => step.newValue);
-  const unmatchedVersionsByValue = groupBy(unmatchedVersions, (version) => version.value);
+  const writesByValue = Map.groupBy(unindexedWrites, (step) => step.newValue);
+  const unmatchedVersionsByValue = Map.groupBy(unmatchedVersions, (version) => version.value);
   for (const version of unmatchedVersions) {
     if (version.value === undefined) {
       if (!unindexedWrites.some((step) => canWriteVersion(step, version))) return version;
@@ -78,17 +78,4 @@ export function groupEquivalentWrites(
     step.group = group;
   }
   return [...groups.values()];
-}
-
-function groupBy<T>(
-  items: readonly T[],
-  getKey: (item: T) => string | undefined,
-): Map<string | undefined, T[]> {
-  const groups = new Map<string | undefined, T[]>();
-  for (const item of items) {
-    const group = groups.get(getKey(item));
-    if (group === undefined) groups.set(getKey(item), [item]);
-    else group.push(item);
-  }
-  return groups;
 }

@@ -172,7 +172,6 @@ async function runTests(
   sources: ReadonlyMap<string, string>,
 ): Promise<void> {
   const vitest = await startVitest(
-    'test',
     [...tests],
     {
       config: false,

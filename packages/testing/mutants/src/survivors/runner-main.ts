@@ -3,12 +3,14 @@
 // already killed.
 import { setMaxListeners } from 'node:events';
 import fs from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TestRunner } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
 import { processExitReason, longTestSteps } from './plan.js';
 import type { Kill, RunPlan, TestCoverage } from './plan.js';
 import { MutationSwitch } from './mutation-switch.js';
+
+type TryOptions = Parameters<TestRunner['onBeforeTryTask']>[1];
 
 // Keep references to the real functions, because tests mock the `fs` module.
 const { appendFileSync, readFileSync, writeFileSync } = fs;
@@ -46,17 +48,17 @@ export default class MutationRunner extends TestRunner {
     else test.repeats = this.#mutationIds.length - 1;
   }
 
-  override onBeforeTryTask(test: RunnerTestCase, round?: { repeats: number }): void {
-    super.onBeforeTryTask(test);
+  override onBeforeTryTask(test: RunnerTestCase, round: TryOptions): void {
+    super.onBeforeTryTask(test, round);
     this.#startedAt = performance.now();
     uncaughtError = undefined;
     // The coverage run executes each test twice. For a long test, abort the second execution with a
     // step limit of 0.
-    if (plan.tests === undefined && round?.repeats === 1 && mutationSwitch.steps > longTestSteps) {
+    if (plan.tests === undefined && round.repeats === 1 && mutationSwitch.steps > longTestSteps) {
       mutationSwitch.start(-1, 0);
       return;
     }
-    const activeId = this.#mutationIds[round?.repeats ?? 0] ?? 0;
+    const activeId = this.#mutationIds[round.repeats] ?? 0;
     const testPlan = plan.tests?.[test.id];
     const fitsStepLimit = testPlan?.isOver === false;
     if (activeId > 0) {
@@ -86,13 +88,14 @@ export default class MutationRunner extends TestRunner {
     writeFileSync(plan.awake, '');
   }
 
-  onAfterRetryTask(test: RunnerTestCase, { repeats }: { repeats: number }): void {
+  override async onAfterRetryTask(test: RunnerTestCase, round: TryOptions): Promise<void> {
+    await super.onAfterRetryTask(test, round);
     const { result } = test;
     if (result === undefined) return;
     const wasStopped = mutationSwitch.hitStepLimit && plan.tests?.[test.id]?.isOver !== false;
     const failed = !wasStopped && (result.state === 'fail' || uncaughtError !== undefined);
     if (plan.tests === undefined) this.#recordCoverage(test, failed);
-    else if (failed) this.#recordKill(test, this.#mutationIds[repeats] ?? 0);
+    else if (failed) this.#recordKill(test, this.#mutationIds[round.repeats] ?? 0);
     // Reset the result, so that the test runs again with the next mutation.
     result.state = 'run';
     delete result.errors;

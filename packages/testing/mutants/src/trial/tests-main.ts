@@ -13,7 +13,6 @@ const [file = '', editsJson = '[]', namePattern = ''] = process.argv.slice(2);
 const edits = JSON.parse(editsJson) as readonly Edit[];
 
 const vitest = await startVitest(
-  'test',
   [file],
   {
     config: false,

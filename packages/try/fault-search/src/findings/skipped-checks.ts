@@ -1,5 +1,4 @@
 // Collects the checks that a search could not make because their evidence was missing.
-import { groupBy } from '@corral/kit';
 import type { ClassifiedOutcome, Outcome, SkippedCheck } from '../classifier/outcome.js';
 import { listInconclusive, listOutcomes } from './findings.js';
 import type { Findings } from './findings.js';
@@ -46,7 +45,7 @@ export function describeSkippedChecks(checks: readonly SkippedCheck[]): string |
     0,
     headlineReasonsMax,
   );
-  const byReason = groupBy(checks, ({ reason }) =>
+  const byReason = Map.groupBy(checks, ({ reason }) =>
     shownReasons.includes(reason) ? reason : 'for other reasons, which -o json lists',
   );
   const parts = [...byReason].map(

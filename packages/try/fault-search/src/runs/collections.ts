@@ -1,12 +1,11 @@
 // Counts and sums the items of a list.
-import { groupBy } from '@corral/kit';
 
 /** Returns a function that tells how many of the items have a given key. */
 export function countBy<Item, Key>(
   items: readonly Item[],
   getKey: (item: Item) => Key,
 ): (key: Key) => number {
-  const groups = groupBy(items, getKey);
+  const groups = Map.groupBy(items, getKey);
   return (key) => groups.get(key)?.length ?? 0;
 }
 

@@ -1,5 +1,4 @@
 // Derives the state of a whole search from its log.
-import { groupBy } from '@corral/kit';
 import type { Test } from '../runners/runner.js';
 import { selectTest } from '../runs/select-test.js';
 import { collectBacklog } from './backlog.js';
@@ -36,7 +35,7 @@ const cachedTestState = createCache<TestState>();
 
 /** Computes the state of a search. Throws ClusterError E_USAGE if `--test` names a subtest that does not exist. */
 export function deriveState(settings: SearchSettings, log: RunLog): SearchState {
-  const entriesByTest = groupBy(log, ({ spec }) => spec.test?.id);
+  const entriesByTest = Map.groupBy(log, ({ spec }) => spec.test?.id);
   const getHistory = (test: Test | undefined, entryFilter = isIsolated): TestHistory => {
     const entries = (entriesByTest.get(test?.id) ?? []).filter(entryFilter);
     const last = entries.at(-1);
@@ -97,7 +96,7 @@ function restoreParents(
   const failed = states.filter(
     ({ parent, state }) => parent && state.exclusion?.reason === 'fails-alone',
   );
-  const failedByParent = groupBy(failed, ({ parent }) => parent);
+  const failedByParent = Map.groupBy(failed, ({ parent }) => parent);
   // Once two tests with the same parent have failed alone, drop their siblings that have not run yet. These tests
   // are known to depend on each other, so the rest would fail too, perhaps only after a long timeout.
   const remaining = states.filter(

@@ -1,5 +1,4 @@
 // Groups a test's runs by the fault that they are for, and classifies each group.
-import { groupBy } from '@corral/kit';
 import type { RequestFault } from '@corral/fault-proxy';
 import { classify } from '../classifier/classify.js';
 import type { Assessment } from '../classifier/classify.js';
@@ -67,7 +66,7 @@ export function collectTrials(
   const findProbe = (fault: RequestFault): TestRun | undefined => probes.get(formatFaultId(fault));
   const attemptsMax = baselines.some(({ code }) => code !== 0) ? flakyTestAttemptsMax : 1;
 
-  const byFault = groupBy(
+  const byFault = Map.groupBy(
     faultEntries,
     ({ spec }) => spec.planned && formatFaultId(spec.planned.fault),
   );

@@ -1,7 +1,5 @@
-import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkNodeVersion } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
 import { nodeTest } from '../../src/runners/javascript/node-test.js';
 import { createPackageScriptRunner } from '../../src/runners/javascript/package-scripts.js';
@@ -17,11 +15,8 @@ import {
 import { runAlone } from './runner-context.js';
 
 const command = ['node', '--test'];
-/** The runner depends on internals of node:test, which differ between versions. */
-const otherNodes = (process.env['CORRAL_TEST_NODES']?.match(/[^:]+/g) ?? []).filter((node) => {
-  const version = execFileSync(node, ['-p', 'process.versions.node'], { encoding: 'utf8' });
-  return checkNodeVersion(version.trim()) === undefined;
-});
+/** The runner depends on internals of node:test, which differ between versions. A project may pin an older Node. */
+const otherNodes = process.env['CORRAL_TEST_NODES']?.match(/[^:]+/g) ?? [];
 const suite = {
   'test/[a].mjs': `import test, { after, before, describe, it } from 'node:test';
     before(() => ${logCall('before file')});

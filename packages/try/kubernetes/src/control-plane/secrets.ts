@@ -54,10 +54,7 @@ export class Secrets {
   /** Writes the key that signs service account tokens, and returns its path. */
   writeAccountsKey(): string {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    return this.write(
-      'accounts.key',
-      privateKey.export({ type: 'pkcs1', format: 'pem' }).toString(),
-    );
+    return this.write('accounts.key', privateKey.export({ type: 'pkcs1', format: 'pem' }));
   }
 
   /**

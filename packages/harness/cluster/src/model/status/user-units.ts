@@ -1,5 +1,4 @@
 // Summarizes the user's units for `corral status` and the dashboard. Pure, so it also runs in a browser.
-import { groupBy } from '@corral/kit/page';
 import { formatNodeRanges, unfoldedRowsMax } from './node-names.js';
 import type { NodeStatus, UserUnit } from './status.js';
 
@@ -86,11 +85,11 @@ function groupUnits(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly 
   const placements = nodes.flatMap(({ name, userUnits = [] }) =>
     userUnits.map((unit) => ({ node: name, unit })),
   );
-  return [...groupBy(placements, ({ unit }) => getKey(unit)).values()]
-    .map((group) => ({
-      ...group[0].unit,
-      nodes: formatNodeRanges([...new Set(group.map(({ node }) => node))]),
-    }))
+  return [...Map.groupBy(placements, ({ unit }) => getKey(unit)).values()]
+    .flatMap((group) => {
+      const names = formatNodeRanges([...new Set(group.map(({ node }) => node))]);
+      return group.slice(0, 1).map(({ unit }) => ({ ...unit, nodes: names }));
+    })
     .toSorted(
       (a, b) =>
         Number(a.problem === undefined) - Number(b.problem === undefined) ||

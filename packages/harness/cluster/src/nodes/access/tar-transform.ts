@@ -58,7 +58,7 @@ async function* streamInspected(
   });
   try {
     for await (const bytes of archive as AsyncIterable<Buffer>) {
-      const drained = once(reader, 'drain').catch(throwInvalidArchive);
+      const drained = once(reader as NodeJS.EventEmitter, 'drain').catch(throwInvalidArchive);
       reader.write(bytes);
       await drained;
       yield bytes;

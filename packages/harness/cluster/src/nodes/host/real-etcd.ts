@@ -4,13 +4,7 @@ import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import {
-  ClusterError,
-  errorMessage,
-  etcdShimDirectory,
-  groupBy,
-  isExecutableFile,
-} from '@corral/kit';
+import { ClusterError, errorMessage, etcdShimDirectory, isExecutableFile } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkSettingNames } from '../../model/store-settings/check-settings.js';
 import { suggestCorralStore, suggestUp } from '../../model/planner/up-command.js';
@@ -104,5 +98,7 @@ function findOnPath(path: string, name: string): readonly string[] {
     .filter((dir) => isAbsolute(dir) && basename(dir) !== etcdShimDirectory)
     .map((dir) => join(dir, name))
     .filter(isExecutableFile);
-  return [...groupBy(files, (file) => realpathSync(file)).values()].map(([first]) => first);
+  return [...Map.groupBy(files, (file) => realpathSync(file)).values()].flatMap((paths) =>
+    paths.slice(0, 1),
+  );
 }

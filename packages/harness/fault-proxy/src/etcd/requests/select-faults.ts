@@ -1,7 +1,6 @@
 // Chooses the faults to try against etcd, most promising first. Similar requests form a class, and
 // each class gets one fault of each kind that applies to it. Some kinds are tried only once per
 // request type.
-import { groupBy } from '@corral/kit';
 import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
 import type { EtcdRequestRecord } from './request-record.js';
 import type { LabelParts } from '../../requests/request-label.js';
@@ -207,7 +206,7 @@ function groupCandidates(
   { kind, appliesTo, groupsByType }: FaultRule,
   candidates: readonly Candidate[],
 ): readonly FaultClass[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     candidates.filter((candidate) => candidate.occurrences.some(appliesTo)),
     (candidate) => (groupsByType === true ? candidate.sort : candidate.group),
   );

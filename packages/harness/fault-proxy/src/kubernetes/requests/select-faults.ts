@@ -1,5 +1,4 @@
 // Chooses the faults to try against a Kubernetes API server, most promising first.
-import { groupBy } from '@corral/kit';
 import { haveCommonKeys } from '../../requests/key-ranges.js';
 import type { RequestFault, RequestFaultKind } from '../../requests/types.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
@@ -217,7 +216,7 @@ function groupFaults(
     (request) =>
       appliesTo(request) && (!isFromDirectCall(request) || directCallKinds.includes(kind)),
   );
-  const classes = groupBy(targets, (request) => (groupsByType ? request.sort : request.class));
+  const classes = Map.groupBy(targets, (request) => (groupsByType ? request.sort : request.class));
   return [...classes.values()].map((members) => {
     const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
     if (groupsByType) return { boundaries: faults.slice(-1), remaining: [] };
@@ -256,7 +255,7 @@ function findRaces(
     const withinMs = computeDelayMs(competitor.at - at);
     return [{ request, fault: { name, count, kind: 'overtaken', withinMs } as const }];
   });
-  return [...groupBy(races, ({ request }) => request.class).values()].map((group) =>
+  return [...Map.groupBy(races, ({ request }) => request.class).values()].map((group) =>
     group.map(({ fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
   );
 }

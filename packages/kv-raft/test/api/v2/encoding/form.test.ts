@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseForm, unescape } from '../../../../src/api/v2/encoding/form.js';
 
@@ -9,12 +9,12 @@ function parseValues(text: string): Record<string, string> {
 }
 
 describe('form and query parsing', () => {
-  it('round-trips whatever URLSearchParams encodes', () => {
+  it('round-trips whatever URLSearchParams encodes', async () => {
     const names = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 8 });
     const pairs = fc.uniqueArray(fc.tuple(names, fc.string({ unit: 'grapheme' })), {
       selector: ([name]) => name,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, (expected) => {
         const encoded = new URLSearchParams(
           expected.map(([name, value]): [string, string] => [name, value]),

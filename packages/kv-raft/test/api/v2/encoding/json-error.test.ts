@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { goJsonError } from '../../../../src/api/v2/encoding/json-error.js';
 
@@ -30,12 +30,12 @@ describe('goJsonError', () => {
     expect(goJsonError(text)).toBe(message);
   });
 
-  it('finds a syntax error exactly when JSON.parse does', () => {
+  it('finds a syntax error exactly when JSON.parse does', async () => {
     const characters = '{ } [ ] " , : \\ \n 1 - . e E 0 t f n u x'.split(' ');
     const tokens = fc.constantFrom(' ', ...characters, 'true', 'false', 'null', '"a"');
     const texts = fc.array(tokens, { maxLength: 12 }).map((parts) => parts.join(''));
 
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const hasSpecificError = goJsonError(text) !== 'invalid character in JSON input';
         expect(hasSpecificError).toBe(!isJson(text));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toGoJson, toGoJsonString } from '../../../../src/api/v2/encoding/json.js';
 
@@ -9,8 +9,8 @@ const unit = fc
 const text = fc.string({ unit, maxLength: 40 });
 
 describe('Go-compatible JSON encoding', () => {
-  it('round-trips any string through JSON.parse', () => {
-    fc.assert(
+  it('round-trips any string through JSON.parse', async () => {
+    await fc.assert(
       fc.property(text, (value) => {
         expect(JSON.parse(toGoJsonString(value))).toBe(value);
         expect(toGoJsonString(value)).toBe(toGoJson(value));

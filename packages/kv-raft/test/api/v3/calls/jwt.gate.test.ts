@@ -1,7 +1,7 @@
 // JSON Web Tokens: every signing method, invalid tokens and options, and interoperability with a
 // real etcd.
 import { createHmac, generateKeyPairSync, randomBytes } from 'node:crypto';
-import type { KeyPairKeyObjectResult } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,10 @@ function writeFixture(name: string, content: string | Buffer): string {
 }
 
 /** Writes a key pair to files. Returns the --auth-token options for both keys, and for the public key only. */
-function writeKeyPair(name: string, { publicKey, privateKey }: KeyPairKeyObjectResult) {
+function writeKeyPair(
+  name: string,
+  { publicKey, privateKey }: Record<'publicKey' | 'privateKey', KeyObject>,
+) {
   const publicOnly = `pub-key=${writeFixture(`${name}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))}`;
   const privatePem = privateKey.export({ type: 'pkcs8', format: 'pem' });
   return {

@@ -172,11 +172,11 @@ describe('V3Machine', () => {
     expect(machine.store.isCompacting).toBe(false);
   });
 
-  it('rejects malformed commands, and does not crash when applying arbitrary bytes', () => {
+  it('rejects malformed commands, and does not crash when applying arbitrary bytes', async () => {
     const commands = fc.tuple(fc.integer({ min: 1, max: 22 }), fc.uint8Array({ maxLength: 40 }));
     const log = new TestLog();
     const malformed = Buffer.from([0x0a, 0x7f]);
-    fc.assert(
+    await fc.assert(
       fc.property(commands, ([type, bytes]) => {
         log.run(type, bytes);
       }),

@@ -1,7 +1,7 @@
 // Renders a faulted run and its baseline as sequence diagrams, with a lane for each client and one
 // for the store. All information is text in reading order, so screen readers can skip the arrows.
 import { escapeHtml } from '@corral/history-checker';
-import { groupBy, pluralize } from '@corral/kit';
+import { pluralize } from '@corral/kit';
 import type { Proof } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { getProtocolWording } from '../wording.js';
@@ -69,7 +69,7 @@ export function renderDiagram(
 
 function assignOutput({ output, from }: TestRun, timeline: readonly Entry[]): Column['output'] {
   let next = 0;
-  return groupBy(output, ({ at }) => {
+  return Map.groupBy(output, ({ at }) => {
     while ((timeline[next]?.at ?? Infinity) <= at - from) next += 1;
     return timeline[next - 1];
   });

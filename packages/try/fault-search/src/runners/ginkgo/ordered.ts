@@ -1,7 +1,6 @@
 // Finds the Ordered containers of a Ginkgo suite. Ginkgo's report does not mark them, and the source may be
 // unavailable. Corral therefore lists the suite in random orders, with -ginkgo.randomize-all. Only the specs of an
 // Ordered container stay together and in order.
-import { groupBy } from '@corral/kit';
 import { toSpecKey } from './specs.js';
 import type { Node, Spec } from './specs.js';
 
@@ -52,7 +51,7 @@ function splitIntoUnits(specs: readonly Spec[], depth: number, orders: readonly 
 }
 
 function groupByChild(specs: readonly Spec[], depth: number): (readonly Spec[])[] {
-  return [...groupBy(specs, ({ path }) => toSpecKey(path.slice(depth, depth + 1))).values()];
+  return [...Map.groupBy(specs, ({ path }) => toSpecKey(path.slice(depth, depth + 1))).values()];
 }
 
 function staysInOrder(specs: readonly Spec[], orders: readonly Order[]): boolean {

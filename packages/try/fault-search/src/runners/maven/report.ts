@@ -1,7 +1,7 @@
 // Reads Surefire's XML reports.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import sax from 'sax';
+import { SAXParser } from 'sax';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
 
 export type Problem = {
@@ -50,10 +50,9 @@ export function takeReports(directory: string, runName: string): TestCase[] {
 function parseTestCases(xml: string): TestCase[] {
   const testCases: TestCase[] = [];
   const openElements: Element[] = [];
-  const parser = sax.parser(true);
+  const parser = new SAXParser(true);
   parser.onerror = () => void parser.resume();
-  parser.onopentag = (tag) => {
-    const { name, attributes } = tag as sax.Tag;
+  parser.onopentag = ({ name, attributes }) => {
     const element = { name, attributes, children: [], text: '' };
     openElements.at(-1)?.children.push(element);
     openElements.push(element);

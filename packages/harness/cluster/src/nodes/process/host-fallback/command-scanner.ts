@@ -3,7 +3,7 @@
 // counts as a path.
 import { readdirSync } from 'node:fs';
 import { basename, isAbsolute } from 'node:path';
-import { escapeRegExp, programNamesIn } from '@corral/kit';
+import { programNamesIn } from '@corral/kit';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { splitCommands, unknownText } from './shell-commands.js';
 
@@ -63,7 +63,10 @@ export class CommandScanner {
   constructor({ cwd, environment, knownDirs }: ScannerOptions) {
     this.#cwd = cwd;
     this.#environment = environment;
-    const parts = [...knownDirs.map(escapeRegExp), String.raw`[^\s'"\x60=:,;|&<>(){}@]`];
+    const parts = [
+      ...knownDirs.map((text) => RegExp.escape(text)),
+      String.raw`[^\s'"\x60=:,;|&<>(){}@]`,
+    ];
     this.#fragmentPattern = new RegExp(`(?<![})])(?:${parts.join('|')})+`, 'g');
   }
 
@@ -255,7 +258,7 @@ function expandTopLevelGlob(path: string): readonly string[] {
   if (glob === undefined) return [path];
   const source = glob.replace(/\[[^\]]*\]|[^]/g, (part) => {
     if (part === '*') return '.*';
-    return part === '?' || part.length > 1 ? '.' : escapeRegExp(part);
+    return part === '?' || part.length > 1 ? '.' : RegExp.escape(part);
   });
   const pattern = new RegExp(`^${source}$`);
   return readdirSync('/').flatMap((name) => (pattern.test(name) ? [`/${name}${rest}`] : []));
