@@ -1,5 +1,4 @@
 // Rewrites or inspects the entry headers of a tar archive while it is streamed.
-import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -46,6 +45,8 @@ async function* streamInspected(
   onHeader: (header: Header) => void,
 ): AsyncGenerator<Buffer, void> {
   const reader = extract(extractOptions);
+  let drained: PromiseWithResolvers<void> | undefined;
+  reader.on('drain', () => drained?.resolve()).on('error', (error) => drained?.reject(error));
   reader.on('entry', (header, content, next) => {
     content.on('error', () => undefined);
     content.once('end', next);
@@ -58,9 +59,9 @@ async function* streamInspected(
   });
   try {
     for await (const bytes of archive as AsyncIterable<Buffer>) {
-      const drained = once(reader as NodeJS.EventEmitter, 'drain').catch(throwInvalidArchive);
+      drained = Promise.withResolvers();
       reader.write(bytes);
-      await drained;
+      await drained.promise.catch(throwInvalidArchive);
       yield bytes;
     }
   } finally {
