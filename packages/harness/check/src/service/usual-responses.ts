@@ -6,6 +6,8 @@ import type { ProbeResponse } from './http-probe.js';
  * may be the same in each response of one process, and still change with a restart.
  */
 const generatedSegment = /\d|.[A-Z]|[a-z]{16}/;
+/** A short token looks like a word, but keeps its length. Shorter words have the same length too often. */
+const tokenLengthMin = 6;
 
 export class UsualResponses {
   #hasSuccess = false;
@@ -39,8 +41,13 @@ export class UsualResponses {
     if (this.#redirects.size > 1) return true;
     const segments = toSegments(redirectPath);
     const known = this.#redirects.get(segments.length);
-    return known?.every((segment, i) => (segment ?? segments[i]) === segments[i]) ?? false;
+    return known?.every((segment, i) => mayBeSame(segment, segments[i])) ?? false;
   }
+}
+
+function mayBeSame(known: string | undefined, segment = ''): boolean {
+  if (known === undefined || known === segment) return true;
+  return known.length >= tokenLengthMin && known.length === segment.length;
 }
 
 function toSegments(path: string): readonly string[] {

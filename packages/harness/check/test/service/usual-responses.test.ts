@@ -18,6 +18,7 @@ it.for([
   [['/s/abc/login', '/s/xyz/login'], '/s/foo/login'],
   [['/s/3fa9/login'], '/s/77c0/login'],
   [['/s/qWeRt/login'], '/s/zXcVb/login'],
+  [['/s/qwertz/login'], '/s/yxcvbn/login'],
   [['/t/a/b', '/t/a'], '/t/a/b/c'],
 ] as const)('after %j, accepts %j', ([before, after]) => {
   expect(findChange(before, after)).toBeUndefined();
@@ -28,6 +29,7 @@ it.for([
   [['/login'], 200, 'status 200, instead of status 302 to /login'],
   [['/login'], '/install', 'status 302 to /install, instead of status 302 to /login'],
   [['/s/abc/login', '/s/xyz/login'], '/s/foo/error', 'to /s/foo/error, instead of'],
+  [['/login'], '/setup', 'to /setup, instead of'],
   [['/v1'], '/install', 'to /install, instead of'],
 ] as const)('after %j, notices %j', ([before, after, text]) => {
   expect(findChange(before, after)).toContain(text);
