@@ -68,7 +68,8 @@ export const systemClock: Clock = {
   now: realNow,
   wallTime: realWallTime,
   setTimer(delayMs, callback, options = {}) {
-    let remainingMs = delayMs;
+    // Node prints a warning for a negative delay.
+    let remainingMs = Math.max(0, delayMs);
     let cancel: () => void;
     const arm = (): void => {
       const stepMs = Math.min(remainingMs, timerMsMax);

@@ -74,3 +74,15 @@ it('does not keep the process alive for background timers', async () => {
 
   expect(result.stdout).toBe('armed\n');
 });
+
+it('fires a timer whose time has passed, without a warning from Node', async () => {
+  const source = new URL('../../dist/index.js', import.meta.url).href;
+  const program = `import { systemClock } from ${JSON.stringify(source)};
+    systemClock.setTimer(3_600_000, () => {}, { background: true });
+    systemClock.setTimer(-0.5, () => console.log('fired'));`;
+
+  const args = ['--input-type=module', '-e', program];
+  const result = await promisify(execFile)(process.execPath, args);
+
+  expect(result).toEqual({ stdout: 'fired\n', stderr: '' });
+});

@@ -25,7 +25,7 @@ const scheduler = new PacketScheduler({
   clock: {
     now: () => performance.now(),
     setTimer(delayMs, callback) {
-      const timer = setTimeout(callback, Math.min(delayMs, timerMsMax));
+      const timer = setTimeout(callback, Math.min(Math.max(0, delayMs), timerMsMax));
       return { cancel: () => clearTimeout(timer) };
     },
   },
