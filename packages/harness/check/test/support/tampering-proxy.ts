@@ -142,7 +142,7 @@ async function listen(server: Server): Promise<TestServer> {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     async [Symbol.asyncDispose]() {
       for (const socket of sockets) socket.destroy();
-      await once(server.close(), 'close');
+      await server[Symbol.asyncDispose]();
     },
   };
 }

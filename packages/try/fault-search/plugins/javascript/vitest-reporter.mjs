@@ -19,13 +19,16 @@ export default class CorralReporter {
   #vitest;
 
   /** @param {Vitest} vitest */
-  onInit(vitest) {
+  async onInit(vitest) {
     this.#vitest = vitest;
     const major = parseInt(vitest.version, 10) || 1;
     const modes = vitest.projects.some(({ config }) => config.browser?.enabled) ? ['browser'] : [];
-    emit({ type: 'runner', major, modes, reporters: findReporters(vitest) });
-    if (modes.length > 0 || major < 2) exit(0);
-    for (const project of vitest.projects) configureProject(project, dirname(vitest.distPath));
+    const isSupported = modes.length === 0 && major >= 2;
+    for (const project of isSupported ? vitest.projects : [])
+      configureProject(project, dirname(vitest.distPath));
+    const reporters = selected ? [] : await findReporters(vitest, major);
+    emit({ type: 'runner', major, modes, reporters });
+    if (!isSupported) exit(0);
   }
 
   onTestRunEnd() {
@@ -45,11 +48,21 @@ export default class CorralReporter {
  * Returns the names of the configured reporters.
  *
  * @param {Vitest & { server?: Vitest['vite'] }} vitest `vite` is named `server` before vitest 3.
+ * @param {number} major
  */
-function findReporters(vitest) {
-  /** @type {{ root: string, test?: { reporters?: unknown } }} */
-  const config = (vitest.vite ?? vitest.server).config;
-  return [config.test?.reporters]
+async function findReporters(vitest, major) {
+  const { config } = vitest.vite ?? vitest.server;
+  /** @type {{ root?: string | undefined, test?: { reporters?: unknown } } | undefined} */
+  let userConfig = config;
+  // Since vitest 5, the `--reporter` flags replace the configured reporters there, so load the file again.
+  if (major >= 5 && config.configFile) {
+    /** @type {typeof import('vite')} */
+    const vite = createRequire(join(vitest.distPath, 'node.js'))('vite');
+    const environment = { command: config.command, mode: config.mode };
+    const file = await vite.loadConfigFromFile(environment, config.configFile, config.root);
+    userConfig = file?.config;
+  }
+  return [userConfig?.test?.reporters]
     .flat()
     .map((reporter) => [reporter].flat()[0])
     .filter((name) => typeof name === 'string');
