@@ -1,10 +1,9 @@
 // Runs the audited clients of the default check. They use the store as applications do, with requests that a history
 // of single keys cannot describe. Each response is verified against the ledger while the check runs.
-import { setMaxListeners } from 'node:events';
 import { ClusterError, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { eventually } from '../engine/waits.js';
 import type { ApiName } from '../store/store-apis.js';
+import { eventually } from '../waits.js';
 import type { ApiAudit, AuditOptions } from './context.js';
 import { createV2Audit } from './v2-audit.js';
 import { createV3Audit } from './v3-audit.js';
@@ -20,7 +19,6 @@ export class Audit implements AsyncDisposable {
 
   constructor(apis: readonly ApiName[], seed: number, options: AuditOptions) {
     const { signal } = this.#halted;
-    setMaxListeners(0, signal);
     // Report only the first violation, because the ledger may be wrong from then on.
     const onViolation = (reason: string): void => {
       if (signal.aborted) return;

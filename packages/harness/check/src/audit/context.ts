@@ -1,9 +1,8 @@
 // What the audited clients of one API share, and the phases through which they go.
 import { randomBytes } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
 import type { Prng } from '@corral/kit';
 import type { CheckSettings } from '../engine/schedule.js';
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { Ledger } from './ledger.js';
 
@@ -72,7 +71,6 @@ export class AuditContext {
     this.nodes = [...options.members, ...options.proxies];
     this.ledger = new Ledger(options.onViolation);
     this.signal = signal;
-    setMaxListeners(0, this.#finishing.signal);
     signal.addEventListener('abort', () => this.startFinishing());
     this.#padding = randomBytes(options.settings.valueBytesMax).toString('hex');
   }

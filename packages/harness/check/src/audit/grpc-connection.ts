@@ -8,7 +8,7 @@ import { choose, errorMessage, runAfterIo, systemClock } from '@corral/kit';
 import type { Prng, Timer } from '@corral/kit';
 import { rpcs } from '@corral/v3-protocol';
 import type { Rpc, RpcName } from '@corral/v3-protocol';
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { retryDelayMs } from './context.js';
 

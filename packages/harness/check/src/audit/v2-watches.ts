@@ -3,7 +3,7 @@ import { parseJson } from '@corral/etcd-client';
 import { eventHistorySize } from '@corral/history-checker';
 import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { groupCount, retryDelayMs } from './context.js';
 import type { AuditClient } from './context.js';

@@ -1,7 +1,6 @@
 // Runs a check on a live cluster. Clients send requests while the engine runs rounds of faults.
 // After a failure or abort, it still tries to heal the cluster, and returns the history.
 // Once a violation is certain, it injects no more faults and does not wait for the cluster to recover.
-import { setMaxListeners } from 'node:events';
 import type { History } from '@corral/history-checker';
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { ClusterError, Step } from '@corral/kit';
@@ -13,7 +12,7 @@ import { asClusterError, describeLastRound, runRounds } from '../engine/runner.j
 import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { Target } from '../engine/target.js';
-import { delayAbort, eventually } from '../engine/waits.js';
+import { delayAbort, eventually } from '../waits.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
@@ -138,7 +137,6 @@ export async function runClients(
   await using monitor = new ViolationMonitor({ workloads: running, otherHistories, hasCrashed });
   const diverged = new AbortController();
   const violated = AbortSignal.any([monitor.signal, diverged.signal, others.violated ?? []].flat());
-  setMaxListeners(0, violated);
   const onProgress = (step: Step): void => {
     if (!('progress' in step)) monitor.onStep();
     options.onProgress?.(step);
@@ -233,7 +231,5 @@ async function awaitHealing(
  * times out, because a timeout would blame the watcher for missing the remaining changes.
  */
 function abortBeforeTimeout(signal: AbortSignal): AbortSignal {
-  const limited = AbortSignal.any([signal, delayAbort(AbortSignal.abort(), finalReadsTimeoutMs)]);
-  setMaxListeners(0, limited);
-  return limited;
+  return AbortSignal.any([signal, delayAbort(AbortSignal.abort(), finalReadsTimeoutMs)]);
 }

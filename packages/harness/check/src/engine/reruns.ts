@@ -1,5 +1,6 @@
 // Reruns parts of a failed check for the search in shrink.ts, and decides whether each fails in the same way.
 import { systemClock } from '@corral/kit';
+import { startTimeLimit } from '../waits.js';
 import { startStep } from './progress.js';
 import type { StepOutcome } from './progress.js';
 import type { RoundsRun, RunnerOptions } from './runner.js';
@@ -57,20 +58,16 @@ export async function findSmallestSchedule<Run extends EvaluatedRun>(
   const attempts =
     confirmationAttempts[smallest.failures === smallest.reruns ? 'reliable' : 'unreliable'];
   const confirm = createRerun(replay, ' with the full wait');
-  const timeUp = new AbortController();
-  const timer = systemClock.setTimer(deadline - systemClock.now(), () => timeUp.abort());
-  const signal = AbortSignal.any([timeUp.signal, options.signal]);
+  using limit = startTimeLimit(deadline - systemClock.now(), options.signal);
   try {
     for (let attempt = 0; attempt < attempts; attempt += 1) {
-      signal.throwIfAborted();
-      const result = await confirm(smallest.rounds, signal);
+      limit.signal.throwIfAborted();
+      const result = await confirm(smallest.rounds, limit.signal);
       if (typeof result === 'object') return { ...quick, smallest: { ...smallest, ...result } };
     }
   } catch (error) {
-    const isOutOfTime = timeUp.signal.aborted;
+    const isOutOfTime = limit.isTimeUp();
     return { ...quick, isUnconfirmed: true, isOutOfTime, ...(!isOutOfTime && { error }) };
-  } finally {
-    timer.cancel();
   }
   return search(createRerun(replay), deadline - systemClock.now());
 }

@@ -3,6 +3,7 @@
 import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
+import { hold, startTimeLimit } from '../waits.js';
 import { Coverage, nameRound } from './coverage.js';
 import type { Miss } from './coverage.js';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
@@ -12,7 +13,6 @@ import { describeRounds, describeSituation, endsProcesses } from './schedule.js'
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
 import { isProgress, listEndedSince, nameRequests } from './traffic.js';
-import { hold } from './waits.js';
 
 /** An asynchronous source can choose each round by the outcome of the previous ones. */
 export type RoundSource = Iterable<Round> | AsyncIterable<Round>;
@@ -212,27 +212,19 @@ class Runner {
       await this.#runRound(this.#withWarmUp(round), signal);
       if (this.#isOver()) return;
     }
-    const timeUp = new AbortController();
-    const timer = systemClock.setTimer(Math.max(0, this.#deadline - systemClock.now()), () =>
-      timeUp.abort(),
-    );
-    const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
-    try {
-      for await (const next of this.#plan.later ?? []) {
-        if (this.#isOver()) return;
-        const round = this.#withWarmUp(next);
-        const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
-        if (remainingMs < holdMsMin) {
-          await hold(remainingMs + round.restMs, signal);
-          return;
-        }
-        // The length of a situation is not known in advance, so the deadline has to interrupt it.
-        if (round.name !== undefined) await this.#runRound(round, untilTimeUp);
-        else if (round.holdMs <= remainingMs) await this.#runRound(round, signal);
-        else await this.#runRound({ ...round, holdMs: remainingMs }, signal, 'shortened');
+    using limit = startTimeLimit(Math.max(0, this.#deadline - systemClock.now()), signal);
+    for await (const next of this.#plan.later ?? []) {
+      if (this.#isOver()) return;
+      const round = this.#withWarmUp(next);
+      const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
+      if (remainingMs < holdMsMin) {
+        await hold(remainingMs + round.restMs, signal);
+        return;
       }
-    } finally {
-      timer.cancel();
+      // The length of a situation is not known in advance, so the deadline has to interrupt it.
+      if (round.name !== undefined) await this.#runRound(round, limit.signal);
+      else if (round.holdMs <= remainingMs) await this.#runRound(round, signal);
+      else await this.#runRound({ ...round, holdMs: remainingMs }, signal, 'shortened');
     }
   }
 

@@ -1,7 +1,7 @@
 // Searches for the smallest part of a failing schedule that fails in the same way. A rerun takes about a
 // minute, so the search tries the likeliest candidates first. It confirms each result before it reduces
 // further, and never trades reliability for size.
-import { systemClock } from '@corral/kit';
+import { startTimeLimit } from '../waits.js';
 import { longHoldMs } from './round.js';
 import type { Period } from './runner.js';
 import { isInstant } from './schedule.js';
@@ -65,20 +65,14 @@ const reducibleHoldMsMin = 4_000;
 export async function shrinkSchedule<Evidence>(
   options: ShrinkOptions<Evidence>,
 ): Promise<ShrinkResult<Evidence>> {
-  const budget = new AbortController();
-  const timer = systemClock.setTimer(options.budgetMs, () => budget.abort());
-  const search = new Search({
-    ...options,
-    signal: AbortSignal.any([options.signal, budget.signal]),
-  });
+  using budget = startTimeLimit(options.budgetMs, options.signal);
+  const search = new Search({ ...options, signal: budget.signal });
   try {
     await search.run();
     return { ...search.result, isOutOfTime: false };
   } catch (error) {
-    const isOutOfTime = budget.signal.aborted;
+    const isOutOfTime = budget.isTimeUp();
     return { ...search.result, isOutOfTime, ...(!isOutOfTime && { error }) };
-  } finally {
-    timer.cancel();
   }
 }
 

@@ -1,6 +1,6 @@
 // Fault schedules and checks for the user's service, for Corral's other packages.
 export { listUnitsOn, needsDisk } from '../engine/layout.js';
-export { eventually, unlessAborted } from '../engine/waits.js';
+export { eventually, openScope, unlessAborted } from '../waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
 export { bypassSubject } from '../service/bypass-detector.js';

@@ -5,6 +5,7 @@ import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { ClusterView, NodeView } from '../cluster-view.js';
+import { hold } from '../waits.js';
 import type { ExternalMember } from './resolve-cluster.js';
 import { openProbe } from './probe.js';
 import type { Probe, MemberStatus } from './probe.js';
@@ -25,7 +26,7 @@ export class ExternalClusterMonitor {
   readonly #events: TimelineEvent[] = [];
   readonly #stopped = new AbortController();
   readonly #pollLoops: Promise<unknown>;
-  #waiters: (() => void)[] = [];
+  #nextPoll = Promise.withResolvers<undefined>();
   #lastLeaderStatus: MemberStatus | undefined;
 
   constructor(
@@ -61,9 +62,8 @@ export class ExternalClusterMonitor {
     while (
       this.#members.some(({ pollCount }, i) => pollCount < (requiredCounts[i] ?? 0)) &&
       !this.#stopped.signal.aborted
-    ) {
-      await new Promise<void>((resolve) => this.#waiters.push(resolve));
-    }
+    )
+      await this.#nextPoll.promise;
     return toClusterView(this.#members);
   }
 
@@ -82,15 +82,14 @@ export class ExternalClusterMonitor {
       state.status = status;
       state.pollCount += 1;
       this.#wake();
-      await systemClock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
+      await hold(pollIntervalMs, signal);
     }
     this.#wake();
   }
 
   #wake(): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const resolve of waiters) resolve();
+    this.#nextPoll.resolve(undefined);
+    this.#nextPoll = Promise.withResolvers();
   }
 
   #recordEvents(state: MemberState, status: MemberStatus | undefined, startedAt: number): void {

@@ -2,7 +2,7 @@
 // this class never injects faults itself.
 import { randomBytes } from 'node:crypto';
 import type { TimelineEvent } from '@corral/history-checker';
-import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import type { CheckedCluster } from '../check/checked-cluster.js';
 import { compareMembers } from '../compare-members.js';
 import type { ContentDigest, StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
@@ -11,6 +11,7 @@ import type { ApiName } from '../store/store-apis.js';
 import type { ClusterView } from '../cluster-view.js';
 import { ClusterWaiter } from '../cluster-waiter.js';
 import type { WaitOptions } from '../cluster-waiter.js';
+import { eventually } from '../waits.js';
 import type { WorkloadOptions } from '../workload/options.js';
 import { Workload } from '../workload/workload.js';
 import { resolveCluster } from './resolve-cluster.js';
@@ -102,24 +103,17 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   async deleteKeys(): Promise<void> {
     const client = this.#connect();
     let cause: unknown;
-    const remove = (): Promise<true | undefined> =>
+    const remove = (): Promise<boolean> =>
       client.remove(this.keyPrefix).then(
         () => true,
-        (error: unknown) => void (cause = error),
+        (error: unknown) => {
+          cause = error;
+          return false;
+        },
       );
-    try {
-      await poll(remove, {
-        clock: systemClock,
-        what: 'the keys to be deleted',
-        timeoutMs: removalTimeoutMs,
-      });
-    } catch (error) {
-      if (!(error instanceof PollTimeoutError)) throw error;
-      const message = `could not delete the keys under ${this.keyPrefix}: ${errorMessage(cause)}`;
-      throw new ClusterError('E_TIMEOUT', message, { cause });
-    } finally {
-      client.close();
-    }
+    if (await eventually(remove, removalTimeoutMs, undefined).finally(() => client.close())) return;
+    const message = `could not delete the keys under ${this.keyPrefix}: ${errorMessage(cause)}`;
+    throw new ClusterError('E_TIMEOUT', message, { cause });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,6 @@
 // Starts the client program before the cluster boots, so that a wrong command fails at once. The process keeps
 // running and gets the check's first request, because killing it could interrupt a build.
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import { ContractError } from '../workload/service-calls.js';
 import { ClientProcess } from './client-process.js';
 import type { ClientCommand } from './client-process.js';

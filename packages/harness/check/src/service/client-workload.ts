@@ -1,7 +1,7 @@
 // Translates between a workload's calls and the requests of the user's client program.
 import { ClusterError } from '@corral/kit';
-import { eventually } from '../engine/waits.js';
 import type { Gap } from '../report/facts.js';
+import { eventually } from '../waits.js';
 import {
   ContractError,
   NoEffectError,

@@ -9,7 +9,7 @@ import {
   listSentSince,
   nameRequests,
 } from '../engine/traffic.js';
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';

@@ -2,7 +2,7 @@
 // the slow start of a client can use up any time limit, so only failed requests count against the service.
 import { hasErrorCode, systemClock } from '@corral/kit';
 import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
-import { eventually, hold } from '../engine/waits.js';
+import { eventually, hold } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
 

@@ -1,7 +1,6 @@
 // Probes as the source of a check's requests. They check only that the application recovers.
-import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
-import { hold } from '../engine/waits.js';
+import { hold, openScope } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { StatusError, sendProbe } from './http-probe.js';
 import type { HttpProbe, ProbeEndpoint } from './http-probe.js';
@@ -46,13 +45,11 @@ export class ProbeSource implements WorkloadSource {
     this.nodes = [...new Set(this.#endpoints.map(({ node }) => node))];
   }
 
-  async prepare(outerSignal: AbortSignal): Promise<PreparedWorkload> {
-    const ended = new AbortController();
-    const signal = AbortSignal.any([ended.signal, outerSignal]);
-    setMaxListeners(0, signal);
+  async prepare(signal: AbortSignal): Promise<PreparedWorkload> {
+    using scope = openScope(signal);
     const endpoints = await Promise.all(
-      this.#endpoints.map((endpoint) => this.#waitForSuccess(endpoint, signal)),
-    ).finally(() => ended.abort());
+      this.#endpoints.map((endpoint) => this.#waitForSuccess(endpoint, scope.signal)),
+    );
     const workload = new ProbeWorkload(endpoints, this.#options, this.#service.listMarks);
     return { workload, gaps: [] };
   }

@@ -1,8 +1,8 @@
 // Gives a service every chance to recover, and decides whether a wait that still times out counts against it.
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
-import { unlessAborted } from '../engine/waits.js';
 import { RecoveryError } from '../report/facts.js';
+import { startTimeLimit, unlessAborted } from '../waits.js';
 import { describeOverload } from './slow-service.js';
 
 export type RecoveryOptions = {
@@ -102,20 +102,15 @@ async function withRecoveryCommand<T>(wait: () => Promise<T>, options: WaitOptio
   signal.throwIfAborted();
   options.onCommand();
   const limitMs = Math.max(recoveryMs, recoveryTimeoutMs);
-  const timeUp = new AbortController();
-  const timer = systemClock.setTimer(limitMs, () =>
-    timeUp.abort(new Error(`it did not finish within ${limitMs / 1_000} s`)),
-  );
-  const stop = AbortSignal.any([signal, timeUp.signal]);
   try {
-    await unlessAborted(Promise.resolve(recover(stop)), stop);
+    const timeout = new Error(`it did not finish within ${limitMs / 1_000} s`);
+    using limit = startTimeLimit(limitMs, signal, timeout);
+    await unlessAborted(Promise.resolve(recover(limit.signal)), limit.signal);
   } catch (cause) {
     signal.throwIfAborted();
     // A broken command says nothing about the service, so the code is not E_TIMEOUT.
     const message = `the recovery command failed (${errorMessage(cause)}); it ran because ${problem}`;
     throw new ClusterError('E_FAILED', message, { cause });
-  } finally {
-    timer.cancel();
   }
   return await wait();
 }

@@ -1,9 +1,9 @@
 // Measures how many requests fail before the first fault, and finds out whether more of them keep failing after one.
 import { systemClock } from '@corral/kit';
 import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
-import { eventually } from '../engine/waits.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
+import { eventually } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import {
   cleanCount,

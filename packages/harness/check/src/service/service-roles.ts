@@ -12,7 +12,7 @@ import {
   listWriters,
   nameRequests,
 } from '../engine/traffic.js';
-import { eventually, hold } from '../engine/waits.js';
+import { eventually, hold } from '../waits.js';
 import { callService, reject } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import { haveWritesMoved } from './moved-writes.js';

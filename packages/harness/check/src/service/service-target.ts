@@ -1,5 +1,4 @@
 // The user's service as the target of a schedule.
-import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit';
 import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
@@ -8,6 +7,7 @@ import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../engine/tra
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { RecoveryError, toLimit } from '../report/facts.js';
 import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
+import { openScope } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
 import { Workload } from '../workload/workload.js';
@@ -145,7 +145,6 @@ export class ServiceTarget implements Target {
     const { lateWriteMs = lateWriteFactor * this.#recoveryMs } = options;
     this.lateWriteMs = this.#isReplicatedStore ? undefined : lateWriteMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
-    setMaxListeners(0, this.#signal);
     this.#roles = new ServiceRoles(this.clients, layout, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
     this.#baseline = new RequestBaseline(this.clients);
@@ -235,9 +234,8 @@ export class ServiceTarget implements Target {
     this.isRecovered = false;
     this.#isRoundOver = true;
     this.#lastFaults = after;
-    const ended = new AbortController();
-    const signal = AbortSignal.any([ended.signal, this.#signal]);
-    setMaxListeners(0, signal);
+    using scope = openScope(this.#signal);
+    const { signal } = scope;
     const verifyRepeatedly = async (): Promise<void> => {
       while (!this.#hasAnomaly) {
         await systemClock.sleep(verifyIntervalMs, { signal });
@@ -250,7 +248,7 @@ export class ServiceTarget implements Target {
     const recovery = this.#wait(signal, (inner) => this.#waitForRecovery(waitMs, inner), false);
     // A missing write proves nothing while the service that has it in its queue is still recovering.
     const waits = this.lateWriteMs === undefined ? [recovery, verifyRepeatedly()] : [recovery];
-    await Promise.race(waits).finally(() => ended.abort());
+    await Promise.race(waits);
     this.#readyAt = systemClock.now();
   }
 
@@ -394,9 +392,8 @@ export class ServiceTarget implements Target {
     watchesServices = true,
   ): Promise<void> {
     const attempt = async (): Promise<void> => {
-      const ended = new AbortController();
-      const signal = AbortSignal.any([ended.signal, outerSignal]);
-      setMaxListeners(0, signal);
+      using scope = openScope(outerSignal);
+      const { signal } = scope;
       try {
         await Promise.race([
           wait(signal),
@@ -406,8 +403,6 @@ export class ServiceTarget implements Target {
         if (!(error instanceof ServiceDownError)) throw error;
         const details = { downNodes: [error.node], isFinal: true };
         throw this.#toError('container-down', error.message, { details });
-      } finally {
-        ended.abort();
       }
     };
     return waitForRecovery(attempt, this.#service, {
@@ -423,7 +418,6 @@ export class ServiceTarget implements Target {
     const since = systemClock.now();
     const deadline = since + this.#recoveryMs;
     const clientsSettled = new AbortController();
-    setMaxListeners(0, clientsSettled.signal);
     const clientProblems = this.#waitForClients(signal);
     const settledAt = Promise.allSettled([clientProblems]).then(() => {
       clientsSettled.abort();

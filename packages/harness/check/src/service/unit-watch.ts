@@ -1,6 +1,6 @@
 // Decides whether the units on a node stay up after a round.
 import { systemClock } from '@corral/kit';
-import { hold } from '../engine/waits.js';
+import { hold } from '../waits.js';
 import type { UnexpectedExits } from './unexpected-exits.js';
 
 type UnitWatchOptions = {

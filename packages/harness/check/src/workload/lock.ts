@@ -3,7 +3,7 @@
 // expires, but must fail once another client holds the lock.
 import type { LockAttempt } from '@corral/history-checker';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { ClusterError, poll, systemClock } from '@corral/kit';
+import { ClusterError, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
 import {
@@ -13,11 +13,12 @@ import {
   deleteLockKey,
   writeGuarded,
 } from '../store/v3-lock.js';
-import type { KeyLocation } from './task-generator.js';
+import { eventually } from '../waits.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 import { Session } from './session.js';
 import { LockAttemptTracker } from './lock-attempt.js';
+import type { KeyLocation } from './task-generator.js';
 
 const lockCount = 2;
 const writesMax = 5;
@@ -67,19 +68,18 @@ export class LockJob implements Job {
    */
   async drain({ etcd3 }: StoreClient, withinMs: number, signal?: AbortSignal): Promise<void> {
     if (etcd3 === undefined) return;
-    const checkExpired = async (): Promise<true | undefined> => {
+    const checkExpired = async (): Promise<boolean> => {
       for (const attempt of this.#attempts) {
         if (attempt.isGone) continue;
         const sentAt = systemClock.now();
         const response = await checkLockKey(etcd3, attempt.lockKey).catch(() => undefined);
-        if (response === undefined) return undefined;
+        if (response === undefined) return false;
         if (response.exists) attempt.markPresent(sentAt);
         else attempt.markGone(response.revision, systemClock.now());
       }
-      return this.#attempts.every(({ isGone }) => isGone) || undefined;
+      return this.#attempts.every(({ isGone }) => isGone);
     };
-    const pollOptions = { clock: systemClock, what: 'all leases to expire', timeoutMs: withinMs };
-    await poll(checkExpired, { ...pollOptions, signal }).catch(() => undefined);
+    await eventually(checkExpired, withinMs, signal);
   }
 }
 

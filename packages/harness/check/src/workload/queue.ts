@@ -5,9 +5,9 @@ import type { Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
+import type { KeyLocation } from './task-generator.js';
 
 /**
  * The prefix of the placeholder key that is recorded when an enqueue's real key is unknown. No real key has

@@ -1,14 +1,8 @@
 // The boundary between a workload and the user's code: validates its results,
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
-import {
-  ClusterError,
-  backoff,
-  errorMessage,
-  systemClock,
-  systemErrorCode,
-  truncateAtWord,
-} from '@corral/kit';
+import { ClusterError, backoff, errorMessage, systemErrorCode, truncateAtWord } from '@corral/kit';
+import { hold, openScope, startTimeLimit } from '../waits.js';
 
 const errorLengthMax = 1_000;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
@@ -43,15 +37,14 @@ export async function callService<T>(
   node?: string,
 ): Promise<CallResult<T>> {
   const abandoned = new AbortController();
-  const settled = new AbortController();
   const context = createContext(abandoned.signal, node);
-  const endOfWait = signal ? AbortSignal.any([settled.signal, signal]) : settled.signal;
+  using endOfWait = openScope(signal);
   const timeOut = async (): Promise<CallResult<T>> => {
     let limitMs = 0;
     for (let waitMs = timeoutMs; waitMs > 0; waitMs = extensions.get(context) ?? 0) {
       extensions.delete(context);
       limitMs += waitMs;
-      await systemClock.sleep(waitMs, { signal: endOfWait }).catch(() => undefined);
+      await hold(waitMs, endOfWait.signal);
     }
     return { kind: 'timeout', failure: `no response within ${limitMs} ms` };
   };
@@ -65,7 +58,7 @@ export async function callService<T>(
         return { kind, failure: describeError(error) };
       },
     ),
-  ]).finally(() => settled.abort());
+  ]);
   if (result.kind === 'timeout') abandoned.abort();
   return result;
 }
@@ -106,32 +99,27 @@ export async function retryCall<T>(
 ): Promise<T> {
   const { what = 'the final read', nodes, withinMs, signal } = options;
   const { attemptsMin = nodes?.length ?? 0 } = options;
-  const timeUp = new AbortController();
-  const timer = systemClock.setTimer(withinMs, () => timeUp.abort());
-  const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
+  using limit = startTimeLimit(withinMs, signal);
+  const { signal: untilTimeUp } = limit;
   const delays = backoff(retryBackoff);
   let { timeoutMs } = options;
   const failures = new Map<string | undefined, string>();
   let lastFailure = 'no response';
-  try {
-    for (let i = 0; i < attemptsMin || !untilTimeUp.aborted; i += 1) {
-      signal?.throwIfAborted();
-      const node = nodes?.[i % nodes.length];
-      const endOfWait = i < attemptsMin || options.finishesAttempts === true ? signal : untilTimeUp;
-      const result = await callService(call, timeoutMs, endOfWait, node);
-      if (result.kind === 'ok') return result.value;
-      if (endOfWait?.aborted === true) break;
-      // A timeout may mean a dead connection, which needs a retry, or a read of many IDs, which needs more
-      // time. Retrying with twice the timeout handles both. Every node gets its turn first, so that nodes
-      // that hang cannot use up the time.
-      if (result.kind === 'timeout' && i + 1 >= (nodes?.length ?? 0)) timeoutMs *= 2;
-      // The rejection of a replica must not hide the primary's error.
-      failures.set(node, result.failure);
-      lastFailure = [...new Set(failures.values())].join('; ');
-      await systemClock.sleep(delays.next(), { signal: untilTimeUp }).catch(() => undefined);
-    }
-  } finally {
-    timer.cancel();
+  for (let i = 0; i < attemptsMin || !untilTimeUp.aborted; i += 1) {
+    signal?.throwIfAborted();
+    const node = nodes?.[i % nodes.length];
+    const endOfWait = i < attemptsMin || options.finishesAttempts === true ? signal : untilTimeUp;
+    const result = await callService(call, timeoutMs, endOfWait, node);
+    if (result.kind === 'ok') return result.value;
+    if (endOfWait?.aborted === true) break;
+    // A timeout may mean a dead connection, which needs a retry, or a read of many IDs, which needs more
+    // time. Retrying with twice the timeout handles both. Every node gets its turn first, so that nodes
+    // that hang cannot use up the time.
+    if (result.kind === 'timeout' && i + 1 >= (nodes?.length ?? 0)) timeoutMs *= 2;
+    // The rejection of a replica must not hide the primary's error.
+    failures.set(node, result.failure);
+    lastFailure = [...new Set(failures.values())].join('; ');
+    await hold(delays.next(), untilTimeUp);
   }
   signal?.throwIfAborted();
   throw new ClusterError(

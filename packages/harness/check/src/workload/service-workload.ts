@@ -1,6 +1,5 @@
 // The life cycle that all workloads for the user's own service share: clients call the user's functions
 // in a loop, and a final read ends the history. These workloads send no request to etcd.
-import { setMaxListeners } from 'node:events';
 import type { History, Operation, Outcome } from '@corral/history-checker';
 import { ClusterError, backoff, errorMessage, systemClock } from '@corral/kit';
 import { nameRequests } from './progress.js';
@@ -99,7 +98,6 @@ export abstract class ServiceWorkload {
     this.#environment = environment;
     this.pace = new WritePace(options.rate);
     this.#halted.signal.addEventListener('abort', () => this.pace.resume());
-    setMaxListeners(0, this.#halted.signal);
   }
 
   abstract readonly [probe]: WorkloadProbe;

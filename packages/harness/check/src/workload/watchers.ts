@@ -1,11 +1,12 @@
 // Runs watchers on everything that a workload writes. Each watcher switches to another member at
 // random times, as well as after faults. It resumes right after the last revision that it has seen.
 import type { Change, IndexCleared, Watcher } from '@corral/history-checker';
-import { poll, systemClock } from '@corral/kit';
+import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { createChangeSource } from '../store/change-source.js';
 import type { ChangeSource } from '../store/change-source.js';
 import type { StoreApi } from '../store/store-api.js';
+import { eventually, hold } from '../waits.js';
 
 const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;
@@ -54,17 +55,9 @@ export class WatcherGroup {
     // change, so on a busy machine it may be far behind.
     const lowestRevision = (): number =>
       Math.min(...this.#watchers.map(({ lastRevision }) => lastRevision));
-    const pollOptions = {
-      clock: systemClock,
-      what: 'the next change',
-      timeoutMs: withinMs,
-      signal,
-    };
     for (let previous = -Infinity; lowestRevision() > previous && lowestRevision() < revision;) {
       previous = lowestRevision();
-      await poll(() => lowestRevision() > previous || undefined, pollOptions).catch(
-        () => undefined,
-      );
+      await eventually(() => lowestRevision() > previous, withinMs, signal);
     }
     await this.stop();
     if (signal?.aborted === true) return;
@@ -140,7 +133,7 @@ class ResumingWatcher {
         await this.#watch(source);
       } catch (error) {
         if (source.isHistoryGone(error)) await this.#skipAhead(source).catch(() => undefined);
-        await systemClock.sleep(retryDelayMs, { signal }).catch(() => undefined);
+        await hold(retryDelayMs, signal);
       } finally {
         client.close();
       }

@@ -2,7 +2,6 @@
 // Each client has one request in flight at a time. After a write with no response, a client
 // continues under a new client number, because that write may still take effect.
 import { randomBytes } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
 import type { History, Operation } from '@corral/history-checker';
 import {
   ClusterError,
@@ -18,6 +17,7 @@ import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.j
 import type { WorkloadHistory } from '../store/failover-advice.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
+import { hold } from '../waits.js';
 import { listEventsSince } from './cluster-events.js';
 import { readFinalValues } from './final-reads.js';
 import { settleOperations } from './in-flight.js';
@@ -61,8 +61,6 @@ export class Workload {
 
   constructor(options: WorkloadOptions, environment: WorkloadEnvironment) {
     const { keys = 6, directory = '/corral-check' } = options;
-    // Every waiting client listens to this signal, so lift the listener limit.
-    setMaxListeners(0, this.#halted.signal);
     this.#options = options;
     this.#environment = environment;
     const api = options.api ?? environment.api ?? 'v2';
@@ -321,8 +319,7 @@ export class Workload {
   /** Sleeps until the time `dueAt`. Returns false if the workload has been halted. */
   async #sleepUntil(dueAt: number): Promise<boolean> {
     const { signal } = this.#halted;
-    const waitMs = dueAt - systemClock.now();
-    if (waitMs > 0) await systemClock.sleep(waitMs, { signal }).catch(() => undefined);
+    await hold(dueAt - systemClock.now(), signal);
     return !signal.aborted;
   }
 }

@@ -7,7 +7,7 @@ export class WritePace {
   /** The writes per second that the user has allowed. */
   readonly rateMax: number;
   #rate: number;
-  #pause: { readonly ended: Promise<void>; readonly end: () => void } | undefined;
+  #pause: PromiseWithResolvers<void> | undefined;
 
   constructor(rateMax = Infinity) {
     this.rateMax = rateMax;
@@ -21,7 +21,7 @@ export class WritePace {
 
   /** Resolves when the pause ends. Undefined if the clients may write. */
   get resumption(): Promise<void> | undefined {
-    return this.#pause?.ended;
+    return this.#pause?.promise;
   }
 
   limit(rate: number): void {
@@ -29,14 +29,11 @@ export class WritePace {
   }
 
   pause(): void {
-    if (this.#pause !== undefined) return;
-    let end = (): void => undefined;
-    const ended = new Promise<void>((resolve) => (end = resolve));
-    this.#pause = { ended, end };
+    this.#pause ??= Promise.withResolvers();
   }
 
   resume(): void {
-    this.#pause?.end();
+    this.#pause?.resolve();
     this.#pause = undefined;
   }
 }

@@ -1,9 +1,9 @@
 // A replicated set with a primary and two replicas, together with its client program. It runs on the fake clock.
 import { systemClock } from '@corral/kit';
-import { hold } from '../../src/engine/waits.js';
 import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
 import type { CheckedService } from '../../src/service/workload-source.js';
+import { hold } from '../../src/waits.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { CallContext } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';

@@ -1,6 +1,11 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { isDeepStrictEqual } from 'node:util';
-import { describeSlowness, measureCpuShare, recoveryTimeoutMs } from '@corral/check/service';
+import {
+  describeSlowness,
+  measureCpuShare,
+  openScope,
+  recoveryTimeoutMs,
+} from '@corral/check/service';
 import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { listSharedDisks } from '../../model/plan/compose-data.js';
@@ -107,11 +112,11 @@ async function waitForService(cluster: HostCluster, options: WaitOptions): Promi
   const deadline = systemClock.now() + (options.recoveryMs ?? recoveryTimeoutMs);
   let layout = await waitForLayout(cluster, options, deadline);
   for (;;) {
-    const ended = new AbortController();
-    const signal = AbortSignal.any([ended.signal, options.signal ?? []].flat());
+    using scope = openScope(options.signal);
+    const { signal } = scope;
     const within = Math.max(startMsMin, Math.round(deadline - systemClock.now()));
     const waits = Object.entries(layout.nodesByUnit).map(([unit, nodes]) =>
-      cluster.waitFor.unit(unit, { nodes, within, signal: AbortSignal.any([signal]) }),
+      cluster.waitFor.unit(unit, { nodes, within, signal }),
     );
     const current = await Promise.race([
       Promise.all(waits).then(
@@ -119,7 +124,7 @@ async function waitForService(cluster: HostCluster, options: WaitOptions): Promi
         (error: unknown) => rejectSlowStart(error, options),
       ),
       watchUnits(cluster, layout, { ...options, signal }),
-    ]).finally(() => ended.abort());
+    ]);
     if (isDeepStrictEqual(current, layout) || systemClock.now() > deadline) return current;
     layout = current;
   }

@@ -49,8 +49,7 @@ export async function execOnNode(
     throw new ClusterError('E_CONFIG', `timeoutMs ${timeoutMs}: expected 1 to ${timeoutMsMax}`);
   const isProcessNode = cluster.plan.runtime === 'process';
   const marker = randomUUID();
-  let fail: (error: ClusterError) => void;
-  const failure = new Promise<never>((_resolve, reject) => (fail = reject));
+  const { promise: failure, reject: fail } = Promise.withResolvers<never>();
   const createError = (code: 'E_FAILED' | 'E_TIMEOUT', problem: string): ClusterError => {
     const text = [command].flat().join(' ').slice(0, 200);
     const output = (stdout.text().slice(-500) + stderr.text().slice(-500)).trim();

@@ -1,5 +1,4 @@
-// The waits of a check that may end without success.
-import { setMaxListeners } from 'node:events';
+// The waits of a check that may end without success, and the signals that end them.
 import { PollTimeoutError, poll, systemClock } from '@corral/kit';
 
 /** Polls `holds`, and returns false if it is not true within `timeoutMs`, or before `signal` aborts. */
@@ -39,10 +38,35 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise
  */
 export function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
   const delayed = new AbortController();
-  setMaxListeners(0, delayed.signal);
   const start = (): void =>
     void systemClock.setTimer(delayMs, () => delayed.abort(), { background: true });
   if (signal.aborted) start();
   else signal.addEventListener('abort', start, { once: true });
   return delayed.signal;
+}
+
+/** Returns a signal for work that must not outlive a block. It aborts with `parent`, or when it is disposed. */
+export function openScope(
+  parent: AbortSignal | undefined,
+): Disposable & { readonly signal: AbortSignal } {
+  const ended = new AbortController();
+  return {
+    signal: parent === undefined ? ended.signal : AbortSignal.any([ended.signal, parent]),
+    [Symbol.dispose]: () => ended.abort(),
+  };
+}
+
+/** Returns a signal that aborts with `parent`, or with `reason` after `limitMs`. Disposal cancels the limit. */
+export function startTimeLimit(
+  limitMs: number,
+  parent: AbortSignal | undefined,
+  reason?: Error,
+): Disposable & { readonly signal: AbortSignal; readonly isTimeUp: () => boolean } {
+  const timeUp = new AbortController();
+  const timer = systemClock.setTimer(limitMs, () => timeUp.abort(reason));
+  return {
+    signal: AbortSignal.any([timeUp.signal, parent ?? []].flat()),
+    isTimeUp: () => timeUp.signal.aborted,
+    [Symbol.dispose]: () => timer.cancel(),
+  };
 }
