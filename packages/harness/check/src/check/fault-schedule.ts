@@ -99,7 +99,7 @@ export function planSeededFaults(
 ): RoundPlan {
   if (kinds.length === 0) return planWithoutFaults(timeMs);
   const later = generateRandomFaults(seededPrng(seed).fork('faults'), { kinds, ...size });
-  return { first: planInitialFaults(kinds, timeMs).map(convert), later: mapLazily(later, convert) };
+  return { first: planInitialFaults(kinds, timeMs).map(convert), later: later.map(convert) };
 }
 
 export function toRound({ kind, victims, restMs, holdMs, degree }: PlannedFault): Round {
@@ -112,8 +112,4 @@ export function toRound({ kind, victims, restMs, holdMs, degree }: PlannedFault)
     holdMs,
     faults: [{ kind, nodes: victims.map(toRole), atMs: 0, ...values } as ScheduledFault],
   };
-}
-
-function* mapLazily<T, U>(items: Iterable<T>, convert: (item: T) => U): Generator<U> {
-  for (const item of items) yield convert(item);
 }

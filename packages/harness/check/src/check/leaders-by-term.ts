@@ -10,7 +10,7 @@ export class LeadersByTerm {
   readonly #leaders = new Map<number, Set<string>>();
 
   record(term: number, leader: string): void {
-    this.#leaders.set(term, (this.#leaders.get(term) ?? new Set<string>()).add(leader));
+    this.#leaders.getOrInsert(term, new Set()).add(leader);
   }
 
   /** The terms that have had more than one leader. */

@@ -40,18 +40,10 @@ const attemptsByTest = new Map<RunnerTestCase | string, Map<string, TestResults>
 export function openTestResults(test: RunnerTestCase | string): TestResults {
   const [testPath, task] = typeof test === 'string' ? [test] : [test.file.filepath, test];
   const { dir, reproduceCommand } = locateTestResults(testPath, task);
-  const attempts = attemptsByTest.get(test) ?? new Map<string, TestResults>();
-  attemptsByTest.set(test, attempts);
+  const attempts = attemptsByTest.getOrInsert(test, new Map());
   if (attempts.size === 0) removeReports(dir);
-  const attempt = identifyAttempt(task);
-  const results =
-    attempts.get(attempt) ??
-    new TestResults(
-      attempts.size === 0 ? dir : join(dir, `attempt-${attempts.size + 1}`),
-      reproduceCommand,
-    );
-  attempts.set(attempt, results);
-  return results;
+  const attemptDir = attempts.size === 0 ? dir : join(dir, `attempt-${attempts.size + 1}`);
+  return attempts.getOrInsert(identifyAttempt(task), new TestResults(attemptDir, reproduceCommand));
 }
 
 /** Returns a key that is different for each retry and repeat of a test. */
@@ -91,9 +83,10 @@ export class TestResults {
    */
   save(history: History, { message, result, key = Symbol() }: TestFailure): string {
     const { size } = this.#reportDirs;
-    const dir =
-      this.#reportDirs.get(key) ?? (size === 0 ? this.dir : join(this.dir, `report-${size + 1}`));
-    this.#reportDirs.set(key, dir);
+    const dir = this.#reportDirs.getOrInsert(
+      key,
+      size === 0 ? this.dir : join(this.dir, `report-${size + 1}`),
+    );
     try {
       const details = { seed, testFailure: toHeadline(message), repeat: this.reproduceCommand };
       const reportPath = writeResults(dir, shiftToZero(history), { ...noFacts, details }, result);

@@ -4,13 +4,13 @@ import { describeDamage } from '../faults.js';
 import type { FaultRecord } from '../faults.js';
 import type { Gap } from '../report/facts.js';
 import { eventually, hold } from '../waits.js';
+import { isProgress, listEndedSince, listSentSince, nameRequests } from '../workload/traffic.js';
 import { toReachGap } from './coverage.js';
 import type { Miss } from './coverage.js';
 import { toFaultSpecs } from './layout.js';
 import { describeScheduledFault, isInstant } from './schedule.js';
 import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
 import type { NodeControl, Target } from './target.js';
-import { isProgress, listEndedSince, listSentSince, nameRequests } from './traffic.js';
 
 /** The limit of each wait for an effect. It outlasts a lease of 30 s and the failover that follows, as with Patroni. */
 export const longHoldMs = 45_000;

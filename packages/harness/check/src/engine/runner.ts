@@ -4,6 +4,7 @@ import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/
 import type { Step } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
 import { hold, startTimeLimit } from '../waits.js';
+import { isProgress, listEndedSince, nameRequests } from '../workload/traffic.js';
 import { Coverage, nameRound } from './coverage.js';
 import type { Miss } from './coverage.js';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
@@ -12,7 +13,6 @@ import { RoundExecution, writeGapMsMax } from './round.js';
 import { describeRounds, describeSituation, endsProcesses } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
-import { isProgress, listEndedSince, nameRequests } from './traffic.js';
 
 /** An asynchronous source can choose each round by the outcome of the previous ones. */
 export type RoundSource = Iterable<Round> | AsyncIterable<Round>;

@@ -175,14 +175,8 @@ class Search<Evidence> {
    * `attempts` reruns without any failure.
    */
   async #try(rounds: readonly Round[], failuresMin: number, attempts: number): Promise<boolean> {
-    const key = JSON.stringify(rounds);
-    const candidate = this.#candidates.get(key) ?? {
-      rounds,
-      reruns: 0,
-      failures: 0,
-      undecidedReruns: 0,
-    };
-    this.#candidates.set(key, candidate);
+    const untried = { rounds, reruns: 0, failures: 0, undecidedReruns: 0 };
+    const candidate = this.#candidates.getOrInsert(JSON.stringify(rounds), untried);
     while (
       candidate.reruns < (candidate.failures === 0 ? attempts : rerunsPerResult) &&
       candidate.failures + rerunsPerResult - candidate.reruns >= failuresMin

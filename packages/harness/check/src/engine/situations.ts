@@ -15,10 +15,6 @@ export function isolatePrimary(kind: 'partition' | 'pause' | 'kill', paceMs: num
   };
 }
 
-export function isIsolation(name: string): boolean {
-  return name === 'isolated-primary' || name === 'replaced-primary';
-}
-
 /** No replica survives to repair a write that was acknowledged before it was durable. */
 export function crashDuringWrites(
   kind: Crash | 'kill-unit',

@@ -1,8 +1,8 @@
 // What the engine needs from the system under test: etcd on Corral's nodes, an external etcd, or a service.
 import type { FaultReach, FaultRecord, FaultSpec } from '../faults.js';
+import type { Clients } from '../workload/traffic.js';
 import type { Layout } from './layout.js';
 import type { Effect, Round } from './schedule.js';
-import type { Clients } from './traffic.js';
 
 /** How long a target may take to recover from a round. The limit is high, because container nodes have to boot. */
 export const recoveryTimeoutMs = 60_000;

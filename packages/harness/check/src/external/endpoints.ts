@@ -20,8 +20,8 @@ export function parseEndpoints(text: string, isTls: boolean): readonly string[] 
 function parseEndpoint(entry: string, scheme: string): string {
   const redacted = withoutPassword(entry);
   const withScheme = /^[a-z][a-z\d+.-]*:\//i.test(entry) ? entry : `${scheme}://${entry}`;
-  const url = URL.canParse(withScheme) ? new URL(withScheme) : undefined;
-  if (url === undefined || !/^https?:\/\/[^/]/i.test(withScheme)) {
+  const url = URL.parse(withScheme);
+  if (url === null || !/^https?:\/\/[^/]/i.test(withScheme)) {
     throw createUsageError(
       `"${redacted}" is not a valid endpoint: expected http://HOST:PORT or https://HOST:PORT`,
     );

@@ -206,9 +206,9 @@ export function isAboutData({ kind }: Finding): boolean {
 
 /** Returns texts such as "kill, pause (not requested)", with one text for each reason. */
 export function describeGaps(gaps: readonly Gap[]): readonly string[] {
-  return [...new Set(gaps.map(({ reason }) => reason))].map((reason) => {
-    const subjects = gaps.filter((gap) => gap.reason === reason).map(({ subject }) => subject);
-    return `${[...new Set(subjects)].join(', ')}${reason && ` (${reason})`}`;
+  return [...Map.groupBy(gaps, ({ reason }) => reason)].map(([reason, group]) => {
+    const subjects = new Set(group.map(({ subject }) => subject));
+    return `${[...subjects].join(', ')}${reason && ` (${reason})`}`;
   });
 }
 

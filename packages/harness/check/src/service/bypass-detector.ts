@@ -2,11 +2,11 @@
 // A node counts as down only from the end of a crash's injection to the start of its healing.
 import { pluralize, systemClock } from '@corral/kit';
 import type { FaultInjector } from '../engine/target.js';
-import { isProgress, listEndedSince, listSentSince, nameRequests } from '../engine/traffic.js';
-import type { Clients } from '../engine/traffic.js';
 import type { FaultRecord } from '../faults.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
+import { isProgress, listEndedSince, listSentSince, nameRequests } from '../workload/traffic.js';
+import type { Clients } from '../workload/traffic.js';
 import { listStoppedNodes } from './stopped-nodes.js';
 
 export const bypassSubject = 'the service itself';

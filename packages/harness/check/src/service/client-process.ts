@@ -43,7 +43,7 @@ export class ClientProcess {
   readonly #child: ChildProcess;
   readonly #streams: Pick<ChildProcess, 'stdin' | 'stdout' | 'stderr'>;
   readonly #broken = new AbortController();
-  #pending: { resolve(response: ClientResponse): void; reject(error: Error): void } | undefined;
+  #pending: PromiseWithResolvers<ClientResponse> | undefined;
   #lastId = 0;
   #isKilled = false;
 
@@ -98,7 +98,8 @@ export class ClientProcess {
   send(request: object): Promise<ClientResponse> {
     this.#lastId += 1;
     this.#streams.stdin?.write(`${JSON.stringify({ id: this.#lastId, ...request })}\n`);
-    return new Promise((resolve, reject) => (this.#pending = { resolve, reject }));
+    this.#pending = Promise.withResolvers();
+    return this.#pending.promise;
   }
 
   closeStdin(): void {

@@ -6,10 +6,10 @@ import { shiftToZero } from '../check/histories.js';
 import { evaluateHistory } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
-import { hasSucceeded, isAcknowledgedWrite } from '../engine/traffic.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
 import { finalConfirmationMs } from '../workload/final-set.js';
 import { confirmationMs } from '../workload/set-anomalies.js';
+import { hasSucceeded, isAcknowledgedWrite } from '../workload/traffic.js';
 import type { Service } from './project.js';
 import type { FaultRun } from './run-faults.js';
 

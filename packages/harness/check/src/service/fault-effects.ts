@@ -5,6 +5,7 @@ import type { RoundsRun } from '../engine/runner.js';
 import { isInstant } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { FaultRow } from '../report/fault-table.js';
+import { hasSucceeded } from '../workload/traffic.js';
 import { listNodes } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
@@ -121,8 +122,8 @@ function measure(
   const isInWindow = ({ returnedAt = Infinity }: { readonly returnedAt?: number | undefined }) =>
     returnedAt >= from && returnedAt < to;
   const requests = operations.filter(isInWindow).map((operation): Request => {
-    const { invokedAt, returnedAt = invokedAt, outcome, node, key } = operation;
-    const hasFailed = outcome.kind === 'unknown' || outcome.kind === 'not-taken';
+    const { invokedAt, returnedAt = invokedAt, node, key } = operation;
+    const hasFailed = !hasSucceeded(operation);
     const endpoint = `${node} ${isProbed === true ? key : ''}`;
     return { from: Math.max(from, invokedAt), to: returnedAt, hasFailed, endpoint };
   });
@@ -191,8 +192,7 @@ function measure(
 
 /** Returns for each endpoint the time from its first failed request until one has succeeded after the last. */
 function findOutages(allRequests: readonly Request[]): readonly Outage[] {
-  return [...new Set(allRequests.map(({ endpoint }) => endpoint))].flatMap((endpoint) => {
-    const requests = allRequests.filter((request) => request.endpoint === endpoint);
+  return [...Map.groupBy(allRequests, ({ endpoint }) => endpoint).values()].flatMap((requests) => {
     const failures = requests.filter(({ hasFailed }) => hasFailed);
     const last = failures.at(-1);
     if (last === undefined) return [];

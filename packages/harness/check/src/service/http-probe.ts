@@ -39,7 +39,7 @@ const quotedLengthMax = 160;
 
 /** Throws `ClusterError` E_USAGE. */
 export function parseProbe(text: string): HttpProbe {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const url = URL.parse(text);
   if (url?.protocol !== 'http:')
     throw new ClusterError(
       'E_USAGE',
@@ -48,11 +48,7 @@ export function parseProbe(text: string): HttpProbe {
         remedies: ["name a service and its container's port, as in --probe http://web:8080/orders"],
       },
     );
-  return {
-    url,
-    host: url.hostname,
-    port: Number(url.port || 80),
-  };
+  return { url, host: url.hostname, port: Number(url.port || 80) };
 }
 
 /** Omits a password, because reports are shared. */
@@ -92,8 +88,7 @@ export function sendProbe(
 }
 
 function toPath(location: string | undefined, base: URL): string {
-  const isValid = location !== undefined && URL.canParse(location, base.href);
-  return isValid ? new URL(location, base).pathname : '';
+  return location === undefined ? '' : (URL.parse(location, base.href)?.pathname ?? '');
 }
 
 function quote(body: string): string {

@@ -2,8 +2,8 @@
 // guess would end the fault before the failover that loses writes, so every doubtful pattern counts as no takeover.
 import type { Operation } from '@corral/history-checker';
 import type { Isolation } from '../engine/target.js';
-import { isWork, listEndedSince } from '../engine/traffic.js';
-import type { Clients } from '../engine/traffic.js';
+import { isProgress, isWork, listEndedSince } from '../workload/traffic.js';
+import type { Clients } from '../workload/traffic.js';
 
 /** The writes in this time before the fault show which nodes reject writes anyway. */
 const baselineMs = 5_000;
@@ -29,11 +29,11 @@ export function haveWritesMoved(clients: Clients, { nodes, since, areDown }: Iso
   const isInside = ({ node = '' }: Operation): boolean => nodes.includes(node);
   const wasWriter = (node: string | undefined): boolean => {
     const earlier = baseline.filter((write) => write.node === node);
-    return earlier.length === 0 || earlier.some(isAcknowledged);
+    return earlier.length === 0 || earlier.some(isProgress);
   };
   const outside = writes.filter((write) => !isInside(write));
   // A replica's rejections count only once it has taken over the writes of the isolated nodes.
-  const successors = nodes.some(wasWriter) ? listNodes(outside.filter(isAcknowledged)) : [];
+  const successors = nodes.some(wasWriter) ? listNodes(outside.filter(isProgress)) : [];
   const writers = listNodes(recentWrites.filter((write) => !isInside(write))).filter(
     (node) => wasWriter(node) || successors.includes(node),
   );
@@ -50,7 +50,7 @@ function findResumption(
   writes: readonly Operation[],
   nodes: readonly (string | undefined)[],
 ): number | undefined {
-  const failures = writes.filter((write) => !isAcknowledged(write));
+  const failures = writes.filter((write) => !isProgress(write));
   const from = failures.reduce((min, { invokedAt }) => Math.min(min, invokedAt), Infinity);
   const to = failures.reduce((max, write) => Math.max(max, getEnd(write)), -Infinity);
   if (failures.length < outage.failuresMin || to - from < outage.msMin) return undefined;
@@ -74,20 +74,16 @@ function findResumption(
  * writing to an isolated primary that has given up waiting for its replicas.
  */
 function hasResumedToo(writes: readonly Operation[], resumedAt: number): boolean {
-  const failures = writes.filter((write) => !isAcknowledged(write));
+  const failures = writes.filter((write) => !isProgress(write));
   return (
     failures.length > 0 &&
     failures.every(({ invokedAt }) => invokedAt < resumedAt + lagMsMax) &&
-    writes.some((write) => isAcknowledged(write) && getEnd(write) >= resumedAt)
+    writes.some((write) => isProgress(write) && getEnd(write) >= resumedAt)
   );
 }
 
 function listNodes(writes: readonly Operation[]): readonly (string | undefined)[] {
   return [...new Set(writes.map(({ node }) => node))];
-}
-
-function isAcknowledged({ outcome }: Operation): boolean {
-  return outcome.kind === 'ok';
 }
 
 function getEnd({ returnedAt = Infinity }: Operation): number {

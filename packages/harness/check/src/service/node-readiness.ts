@@ -2,17 +2,17 @@
 // node is learned before the first fault: a replica may reject every write, or even let it time out.
 import { systemClock } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
+import { hold } from '../waits.js';
+import { callService } from '../workload/service-calls.js';
+import { probe } from '../workload/service-workload.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import {
   hasSucceeded,
   isAcknowledgedWrite,
   isProgress,
   listSentSince,
   nameRequests,
-} from '../engine/traffic.js';
-import { hold } from '../waits.js';
-import { callService } from '../workload/service-calls.js';
-import { probe } from '../workload/service-workload.js';
-import type { RunningWorkload } from '../workload/service-workload.js';
+} from '../workload/traffic.js';
 import { waitForNode } from './overtime.js';
 
 /** How long the nodes get to respond before the first fault. */

@@ -1,10 +1,10 @@
 // Extends a wait for the service until its clients have had a fair chance. A low rate, a long request timeout or
 // the slow start of a client can use up any time limit, so only failed requests count against the service.
 import { hasErrorCode, systemClock } from '@corral/kit';
-import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
 import { eventually, hold } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
+import { hasSucceeded, isProgress, listSentSince } from '../workload/traffic.js';
 
 const pollIntervalMs = 100;
 /** A workload of etcd gets the time for this many requests per write, because it also reads. */
@@ -34,7 +34,7 @@ export async function waitForWrites(
       const writes = workload.history.operations.slice(operationsBefore).filter(isProgress);
       if (writes.length >= count) return;
       // A halted workload rejects with the reason for the halt.
-      if (workload.isHalted === true) return workload.progress(count, 0, signal);
+      if (workload.isHalted) return workload.progress(count, 0, signal);
       const lastWriteAt = writes.at(-1)?.returnedAt ?? since;
       if (nodes.every((node) => keepsFailing(workload, node, lastWriteAt, deadline))) throw error;
       await systemClock.sleep(pollIntervalMs, { signal });
@@ -58,12 +58,11 @@ export async function waitForStreak(
       requests.length >= streakLength && requests.slice(-streakLength).every(hasSucceeded);
     if (isStreak || workloads.some(({ isHalted }) => isHalted)) return undefined;
     const failures = requests.filter((request) => !hasSucceeded(request));
-    const lastError = workloads.flatMap((workload) => workload.failures ?? []).at(-1) ?? 'none';
     if (
       failures.length >= streakLength &&
       failures.some(({ invokedAt }) => invokedAt >= since + withinMs)
     )
-      return `${failures.length} of ${requests.length} requests have failed since the healing, and they keep failing; last error: ${lastError}`;
+      return `${failures.length} of ${requests.length} requests have failed since the healing, and they keep failing; ${describeLastError(workloads)}`;
     await systemClock.sleep(pollIntervalMs, { signal });
   }
 }
@@ -103,16 +102,18 @@ function keepsFailing(
   deadline: number,
 ): boolean {
   const { clients, nodes } = workload[probe];
-  if (clients === undefined || workload.isHalted === true) return true;
+  if (clients === undefined || workload.isHalted) return true;
   // A service recovers without compare-and-swap, which may never have worked.
   const failures = listSentSince([workload], since).filter(
     (request) =>
-      request.node === node &&
-      request.action.kind !== 'compareAndSwap' &&
-      ['unknown', 'not-taken'].includes(request.outcome.kind),
+      request.node === node && request.action.kind !== 'compareAndSwap' && !hasSucceeded(request),
   );
   return (
     failures.length > (2 * clients) / (nodes?.length ?? 1) &&
     failures.some(({ invokedAt }) => invokedAt >= deadline)
   );
+}
+
+export function describeLastError(workloads: readonly RunningWorkload[]): string {
+  return `last error: ${workloads.flatMap(({ failures }) => failures).at(-1) ?? 'none'}`;
 }

@@ -1,6 +1,5 @@
 // A workload whose clients request URLs. After the baseline, a response counts as a success only if it is like those
 // before.
-import { probeAction } from '../engine/traffic.js';
 import type { ResolvedClientOptions } from '../workload/service-options.js';
 import { ServiceWorkload, probe } from '../workload/service-workload.js';
 import type {
@@ -8,6 +7,7 @@ import type {
   ServiceRequest,
   WorkloadProbe,
 } from '../workload/service-workload.js';
+import { probeAction } from '../workload/traffic.js';
 import { StatusError, formatProbe, sendProbe } from './http-probe.js';
 import type { ProbeEndpoint } from './http-probe.js';
 import { UsualResponses } from './usual-responses.js';
@@ -84,8 +84,7 @@ export class ProbeWorkload extends ServiceWorkload {
         this.#burstRate = undefined;
       throw error;
     });
-    const usual = this.#usual.get(url) ?? new UsualResponses();
-    this.#usual.set(url, usual);
+    const usual = this.#usual.getOrInsertComputed(url, () => new UsualResponses());
     if (this.#isBaseline) usual.add(response);
     const change = usual.findChange(response);
     if (change === undefined) return;

@@ -1,11 +1,11 @@
 // Accompanies the rounds of a project: it answers the questions of their plan, and summarizes
 // what they have shown about each service.
 import type { RoundsRun } from '../engine/runner.js';
-import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
 import { listFaultRows } from './fault-effects.js';
 import { toUntestedRow } from '../report/fault-table.js';
 import type { FaultRow } from '../report/fault-table.js';
+import { hasSucceeded, listSentSince } from '../workload/traffic.js';
 import { listUntouchedServices } from './coverage.js';
 import type { ProjectObserver } from './fault-plan.js';
 import { withoutJobs } from './project.js';

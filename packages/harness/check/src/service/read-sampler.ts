@@ -1,11 +1,11 @@
 // Reads a set in the background, to measure for how long a fault keeps reads from working or from being current.
 // These reads decide no verdict.
 import { systemClock } from '@corral/kit';
-import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { hold } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
+import { isAcknowledgedWrite } from '../workload/traffic.js';
 
 export type ReadSample = {
   readonly invokedAt: number;

@@ -1,6 +1,5 @@
 // Measures how many requests fail before the first fault, and finds out whether more of them keep failing after one.
 import { systemClock } from '@corral/kit';
-import { hasSucceeded, isProgress, listSentSince } from '../engine/traffic.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
 import { eventually } from '../waits.js';
@@ -18,6 +17,7 @@ import {
 } from './error-share.js';
 import type { Outcomes } from './error-share.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
+import { hasSucceeded, isProgress, listSentSince } from '../workload/traffic.js';
 
 /** A window ends after this time, even if a slow application has not served enough requests. */
 const windowMsMax = 60_000;
@@ -128,7 +128,7 @@ export class RequestBaseline {
     signal: AbortSignal,
   ): Promise<Outcomes> {
     const since = systemClock.now();
-    const isHalted = (): boolean => this.#workloads.some((workload) => workload.isHalted === true);
+    const isHalted = (): boolean => this.#workloads.some((workload) => workload.isHalted);
     await eventually(() => isHalted() || isEnough(this.#listOutcomes(since)), limitMs, signal);
     signal.throwIfAborted();
     return this.#listOutcomes(since);

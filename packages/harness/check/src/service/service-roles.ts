@@ -3,6 +3,11 @@ import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
 import type { Effect } from '../engine/schedule.js';
 import type { Isolation } from '../engine/target.js';
+import { eventually, hold } from '../waits.js';
+import { callService, reject } from '../workload/service-calls.js';
+import { probe } from '../workload/service-workload.js';
+import { haveWritesMoved } from './moved-writes.js';
+import type { RunningWorkload } from '../workload/service-workload.js';
 import {
   hasSucceeded,
   isProgress,
@@ -11,12 +16,7 @@ import {
   listSentSince,
   listWriters,
   nameRequests,
-} from '../engine/traffic.js';
-import { eventually, hold } from '../waits.js';
-import { callService, reject } from '../workload/service-calls.js';
-import { probe } from '../workload/service-workload.js';
-import { haveWritesMoved } from './moved-writes.js';
-import type { RunningWorkload } from '../workload/service-workload.js';
+} from '../workload/traffic.js';
 import { listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 

@@ -3,7 +3,6 @@ import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit'
 import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
-import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { RecoveryError, toLimit } from '../report/facts.js';
 import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
@@ -17,7 +16,8 @@ import { describeTimeout, waitForRecovery } from './recovery-wait.js';
 import type { RecoveryHost, RecoveryOptions } from './recovery-wait.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
-import { waitForNode, waitForStreak, waitForWrites } from './overtime.js';
+import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../workload/traffic.js';
+import { describeLastError, waitForNode, waitForStreak, waitForWrites } from './overtime.js';
 import { hasOtherServices, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { RequestBaseline, describeShare } from './request-baseline.js';
@@ -213,7 +213,10 @@ export class ServiceTarget implements Target {
       // A client's requests may fail by design, for example on the wrong shard.
       const areProbesFailing = this.layout.isProbed === true && isSaturated(outcomes);
       if (areProbesFailing || successes < Math.min(baselineSuccessesMin, outcomes.length / 2))
-        throw this.#toError('not-recovered', `${describeShare(outcomes)} failed${this.#lastError}`);
+        throw this.#toError(
+          'not-recovered',
+          `${describeShare(outcomes)} failed; ${describeLastError(this.clients)}`,
+        );
       this.#baseline.startSample();
     });
   }
@@ -269,7 +272,7 @@ export class ServiceTarget implements Target {
       if (!isThorough && !(await this.#baseline.isSampleSuspicious(signal))) return;
       const errors = await this.#baseline.findLastingErrors(this.#recoveryMs, signal);
       if (errors !== undefined)
-        throw this.#toError('lasting-errors', `${errors}${this.#lastError}`);
+        throw this.#toError('lasting-errors', `${errors}; ${describeLastError(this.clients)}`);
     });
     await this.#wait(this.#signal, async (signal) => {
       const unhealthy =
@@ -313,10 +316,6 @@ export class ServiceTarget implements Target {
       this.hasNoPrimary || this.clients.some((workload) => workload[probe].findPrimary);
     const isOneService = services.length === 1 && clientNodes.length > 1;
     return !hasOtherServices(this.layout) && (isDeclared || isOneService);
-  }
-
-  get #lastError(): string {
-    return `; last error: ${this.clients.flatMap(({ failures = [] }) => failures).at(-1) ?? 'none'}`;
   }
 
   /** Before the first fault, the message is only `problem`, because there is nothing to recover from. */
@@ -431,7 +430,7 @@ export class ServiceTarget implements Target {
         restore: () =>
           this.#service
             .restoreUnit(node, this.#recoveryMs, signal)
-            .finally(() => restoredAt.set(node, restoredAt.get(node) ?? systemClock.now())),
+            .finally(() => restoredAt.getOrInsert(node, systemClock.now())),
         listExits: () => this.#listRequiredExits(node),
         recoveryMs: this.#recoveryMs,
         stableMs,

@@ -2,9 +2,9 @@
 import type { Operation } from '@corral/history-checker';
 import { pluralize } from '@corral/kit';
 import type { Round } from '../engine/schedule.js';
-import { isProgress, nameRequests } from '../engine/traffic.js';
-import type { Clients } from '../engine/traffic.js';
 import type { Gap } from '../report/facts.js';
+import { isProgress, nameRequests } from '../workload/traffic.js';
+import type { Clients } from '../workload/traffic.js';
 
 /** A kind of request is reported only after this many failures, because a few requests may all have gone to replicas. */
 const failedRequestsMin = 10;

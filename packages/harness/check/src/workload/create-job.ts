@@ -1,10 +1,9 @@
 // Creates a workload's job, which decides what its clients do: use ordinary keys, a queue or locks.
 import type { KeyVersion } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
-import type { Prng } from '@corral/kit';
 import { TaskGenerator, KeySpace, validateMix } from './task-generator.js';
 import type { KeyCount, OperationMix } from './task-generator.js';
-import { KeysJob } from './job.js';
+import { performOperation } from './job.js';
 import type { Job } from './job.js';
 import { LockJob } from './lock.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -47,9 +46,25 @@ export function createJob(
   const effectiveMix = mix ?? defaultMix(keys);
   validateMix(effectiveMix, keys);
   const keySpace = new KeySpace(directory, keys);
-  const createGenerator = (prng: Prng): TaskGenerator =>
-    new TaskGenerator({ keys: keySpace, mix: effectiveMix, prng, latest, value });
-  return new KeysJob(createGenerator, () => keySpace.all());
+  return {
+    createWorker(prng) {
+      const generator = new TaskGenerator({
+        keys: keySpace,
+        mix: effectiveMix,
+        prng,
+        latest,
+        value,
+      });
+      return {
+        performNext(client) {
+          const { key, action } = generator.next();
+          return performOperation(client, key, action);
+        },
+      };
+    },
+    finalize: (operations) => operations,
+    listKeys: () => keySpace.all(),
+  };
 }
 
 function defaultMix(keys: KeyCount): OperationMix {

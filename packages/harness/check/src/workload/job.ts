@@ -1,10 +1,10 @@
-// The interface between a workload's clients and the work that they do. This file has the job for
-// ordinary keys; see also queue.ts and lock.ts.
+// The interface between a workload's clients and the work that they do. The jobs are in
+// create-job.ts, queue.ts and lock.ts.
 import type { Action, LockAttempt, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { OperationResult, StoreClient } from '../store/store-api.js';
-import type { TaskGenerator, KeyLocation } from './task-generator.js';
+import type { KeyLocation } from './task-generator.js';
 
 export type CompletedOperation = OperationResult & {
   readonly key: string;
@@ -45,36 +45,4 @@ export async function performOperation(
 ): Promise<CompletedOperation> {
   const invokedAt = systemClock.now();
   return { key, action, invokedAt, ...(await client.perform(key, action)) };
-}
-
-/** A job whose clients share a few keys, or write each key once. */
-export class KeysJob implements Job {
-  readonly #createGenerator: (prng: Prng) => TaskGenerator;
-  readonly #listKeys: () => Iterable<KeyLocation>;
-
-  constructor(
-    createGenerator: (prng: Prng) => TaskGenerator,
-    listKeys: () => Iterable<KeyLocation>,
-  ) {
-    this.#createGenerator = createGenerator;
-    this.#listKeys = listKeys;
-  }
-
-  createWorker(prng: Prng): Worker {
-    const generator = this.#createGenerator(prng);
-    return {
-      performNext: (client) => {
-        const { key, action } = generator.next();
-        return performOperation(client, key, action);
-      },
-    };
-  }
-
-  finalize(operations: readonly Operation[]): readonly Operation[] {
-    return operations;
-  }
-
-  listKeys(): Iterable<KeyLocation> {
-    return this.#listKeys();
-  }
 }

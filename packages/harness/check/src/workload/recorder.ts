@@ -3,7 +3,7 @@
 // versions between operations.
 import type { Operation, KeyVersion } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
-import { isProgress } from './progress.js';
+import { isProgress } from './traffic.js';
 
 const failuresMax = 20;
 

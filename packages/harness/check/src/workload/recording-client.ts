@@ -16,6 +16,7 @@ import { performOperation } from './job.js';
 import type { CompletedOperation } from './job.js';
 import type { StoreAddress } from './options.js';
 import { Recorder } from './recorder.js';
+import { hasSucceeded } from './traffic.js';
 
 export type RecordingClientOptions = {
   readonly apis: readonly ApiName[];
@@ -118,9 +119,8 @@ export class RecordingClient {
       );
     const tryRead = async (key: string, quorum: boolean): Promise<(string | undefined)[]> =>
       (await sendOnce(key, { kind: 'get', quorum }))
-        .map(({ outcome }) => outcome)
-        .filter(isResponse)
-        .map(toValue);
+        .filter(hasSucceeded)
+        .map(({ outcome }) => toValue(outcome));
     return {
       async put(key, value) {
         await sendUntilResponse(key, { kind: 'set', value });
@@ -175,7 +175,7 @@ export class RecordingClient {
     const attempt = async (): Promise<Outcome | undefined> => {
       const completed = await this.#send(route, key, action);
       ({ failure } = completed);
-      return isResponse(completed.outcome) ? completed.outcome : undefined;
+      return hasSucceeded(completed) ? completed.outcome : undefined;
     };
     const what = `a ${route.api} ${action.kind === 'get' ? 'read' : 'write'} of ${key} via ${route.node}`;
     try {
@@ -223,18 +223,13 @@ export class RecordingClient {
     const url = this.#urls.get(node) ?? (await this.#options.stores(node))[0]?.url ?? '';
     this.#urls.set(node, url);
     const id = `${api} ${node} ${timeoutMs}`;
-    const connection =
-      this.#connections.get(id) ?? storeApis[api].connect({ endpoints: [url], timeoutMs });
-    this.#connections.set(id, connection);
-    return connection;
+    return this.#connections.getOrInsertComputed(id, () =>
+      storeApis[api].connect({ endpoints: [url], timeoutMs }),
+    );
   }
 }
 
 type Route = { readonly api: ApiName; readonly node: string; readonly timeoutMs: number };
-
-function isResponse({ kind }: Outcome): boolean {
-  return kind === 'ok' || kind === 'refused';
-}
 
 function toValue(outcome: Outcome): string | undefined {
   return outcome.kind === 'ok' ? outcome.node?.value : undefined;

@@ -2,7 +2,6 @@
 // in a loop, and a final read ends the history. These workloads send no request to etcd.
 import type { History, Operation, Outcome } from '@corral/history-checker';
 import { ClusterError, backoff, errorMessage, systemClock } from '@corral/kit';
-import { nameRequests } from './progress.js';
 import { listEventsSince } from './cluster-events.js';
 import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';
@@ -13,6 +12,7 @@ import type { CallContext, ContractError } from './service-calls.js';
 import type { ResolvedClientOptions } from './service-options.js';
 import type { SetVerifier, Verification } from './set-verifier.js';
 import { announceStart } from './started-workloads.js';
+import { nameRequests } from './traffic.js';
 import { WritePace } from './write-pace.js';
 
 /**
@@ -70,8 +70,10 @@ export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 
 export const probe = Symbol('probe');
 
 /** What a schedule of faults needs from any workload, including one of etcd. */
-export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> &
-  Partial<Pick<ServiceWorkload, 'isHalted' | 'failures'>>;
+export type RunningWorkload = Pick<
+  ServiceWorkload,
+  'progress' | 'history' | 'isHalted' | 'failures' | typeof probe
+>;
 
 export abstract class ServiceWorkload {
   protected readonly pace: WritePace;

@@ -30,6 +30,7 @@ import type { OperationCounts } from './recorder.js';
 import { probe } from './service-workload.js';
 import type { WorkloadProbe } from './service-workload.js';
 import { announceStart } from './started-workloads.js';
+import { hasSucceeded } from './traffic.js';
 import { WatcherGroup } from './watchers.js';
 
 /** The timeout of the read that finds the revision at which the watchers start. */
@@ -298,7 +299,7 @@ export class Workload {
         { ...completed, endpoint: completed.endpoint ?? endpoints[0] },
         now,
       );
-      const hasFailed = kind === 'unknown' || kind === 'not-taken';
+      const hasFailed = !hasSucceeded(completed);
       if (kind === 'unknown') clientNumber = this.#recorder.newClient();
       if (!hasFailed) retryDelays.reset();
       dueAt = Math.max(dueAt + periodMs, hasFailed ? now + retryDelays.next() : now - catchUpMs);

@@ -2,9 +2,9 @@
 import type { Operation } from '@corral/history-checker';
 import { expect, it } from 'vitest';
 import { ViolationMonitor } from '../../src/check/violation-monitor.js';
-import { listWriters } from '../../src/engine/traffic.js';
 import { ServiceTarget } from '../../src/service/service-target.js';
 import { probe } from '../../src/workload/service-workload.js';
+import { listWriters } from '../../src/workload/traffic.js';
 import { createFakeService, createWrite } from '../support/fake-service.js';
 
 const requestsPerRound = 5_000;
@@ -20,6 +20,8 @@ async function verifyService(rounds: number): Promise<readonly number[]> {
   const workload = {
     history: { operations, marks: [] },
     progress: () => Promise.resolve(),
+    isHalted: false,
+    failures: [],
     [probe]: { timeoutMs: 1, hasAnomaly },
   };
   const target = new ServiceTarget(createFakeService(), [workload], {});

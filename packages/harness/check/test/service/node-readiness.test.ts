@@ -13,6 +13,8 @@ it.each([
   const workload = {
     history: { marks: [], operations },
     progress: () => Promise.resolve(),
+    isHalted: false,
+    failures: [],
     [probe]: { timeoutMs: 1_000, nodes: ['w1', 'w2'], readCopy: () => Promise.resolve(copy) },
   };
 

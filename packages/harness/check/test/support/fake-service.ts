@@ -1,10 +1,11 @@
 // A service on three workers that records what a schedule does to it.
-import type { History, Operation } from '@corral/history-checker';
+import type { Operation } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
 import type { ServiceLayout } from '../../src/service/project.js';
 import type { FaultableService } from '../../src/service/service-target.js';
 import { describeFault } from '../../src/timeline.js';
+import type { RunningWorkload } from '../../src/workload/service-workload.js';
 
 const workers = ['w1', 'w2', 'w3'];
 
@@ -47,10 +48,12 @@ export function createWrite(
 }
 
 /** Returns a client that has always just had a write acknowledged by each node in `listWriters()`. */
-export function createBusyClient(listWriters: () => readonly string[] = () => workers): {
-  readonly history: History;
-} {
+export function createBusyClient(
+  listWriters: () => readonly string[] = () => workers,
+): Pick<RunningWorkload, 'history' | 'isHalted' | 'failures'> {
   return {
+    isHalted: false,
+    failures: [],
     history: {
       marks: [],
       get operations() {

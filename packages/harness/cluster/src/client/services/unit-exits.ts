@@ -58,8 +58,7 @@ export class UnitExitReader {
     const exits: UnitExit[] = [];
     for (const unit of listWatchedUnits(this.#layout, node)) {
       const key = `${node} ${unit}`;
-      const cursor = this.#cursors.get(key) ?? { time: this.#openedAt, state: 'running' };
-      this.#cursors.set(key, cursor);
+      const cursor = this.#cursors.getOrInsert(key, { time: this.#openedAt, state: 'running' });
       const log = access.log({ unit, since: cursor.time, follow: false });
       const lines = await log.more().finally(() => log.close());
       for (const { text, time } of lines.filter((line) => line.time > cursor.time)) {
