@@ -4,12 +4,10 @@ import { systemClock } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import { extendTimeout } from '../workload/service-calls.js';
 import type { CallContext } from '../workload/service-calls.js';
+import type { PublishedAddresses } from './checked-service.js';
 import { ClientProcess } from './client-process.js';
 import type { ClientCommand, ClientResponse } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
-
-/** The host's `address:port` for each published port of each node. */
-export type PublishedAddresses = Readonly<Record<string, Readonly<Record<number, string>>>>;
 
 type PoolOptions = {
   /** The number of clients that use each node. Default: 1. */

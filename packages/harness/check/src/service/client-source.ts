@@ -1,20 +1,15 @@
 // The user's client program as the source of a check's requests.
 import { ClusterError, errorMessage } from '@corral/kit';
+import type { CheckedService, UnitFailure } from './checked-service.js';
 import { ClientErrors } from './client-errors.js';
 import { ClientPool } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ServiceWorkloadName } from './client-workload.js';
-import type { UnitFailure } from './problem-monitor.js';
 import { hasGuessedReplicas, hasOtherServices } from './project.js';
 import { describeSlowness } from './slow-service.js';
-import type {
-  CheckedService,
-  PreparedWorkload,
-  SourceOptions,
-  WorkloadSource,
-} from './workload-source.js';
+import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
 export type ClientSourceOptions = {
   readonly client: ClientCommand;

@@ -6,11 +6,11 @@ import { isInstant } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { FaultRow } from '../report/fault-table.js';
 import { hasSucceeded } from '../workload/traffic.js';
+import type { UnitExit } from './checked-service.js';
 import { listNodes } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
 import { backlogSuffix } from './single-failures.js';
-import type { UnitExit } from './unexpected-exits.js';
 
 export type Observations = {
   readonly operations: readonly Operation[];

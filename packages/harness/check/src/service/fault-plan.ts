@@ -6,6 +6,7 @@ import { warmUpMsMax } from '../engine/runner.js';
 import type { RoundPlan, RoundSource } from '../engine/runner.js';
 import type { Round } from '../engine/schedule.js';
 import type { Gap } from '../report/facts.js';
+import type { ContainerObserver } from './checked-service.js';
 import { listPlanGaps } from './coverage.js';
 import { earlyStartName } from './early-start.js';
 import { listAvailableKinds } from './fault-kinds.js';
@@ -16,12 +17,11 @@ import { listIpChanges, listPlannedRounds } from './planned-rounds.js';
 import type { ProjectFacts } from './project-facts.js';
 import { listTargetServices, withoutJobs } from './project.js';
 import type { ServiceLayout } from './project.js';
-import type { FaultableService } from './service-target.js';
 
 /** What a plan can find out about the running project. */
 export type ProjectObserver = Pick<ProjectFacts, 'primaries' | 'hasNoPrimary'> & {
   readonly service: Pick<
-    FaultableService,
+    ContainerObserver,
     'listJobs' | 'listDataNodes' | 'listPowerSets' | 'listServerNodes'
   >;
   /** Whether all writes since `time` were acknowledged, although they may not have been processed yet. */
@@ -169,7 +169,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
 
   /** Returns whether another job has completed. */
   async #observeJobs(): Promise<boolean> {
-    const jobs = (await this.#observer.service.listJobs?.()) ?? [];
+    const jobs = await this.#observer.service.listJobs();
     if (!this.#facts.layout.services.some(({ nodes }) => nodes.some((node) => jobs.includes(node))))
       return false;
     const layout = withoutJobs(this.#facts.layout, jobs);
@@ -178,16 +178,16 @@ export class FaultPlan implements RoundPlan<RoundSource> {
   }
 
   async #observeData(): Promise<void> {
-    const [dataNodes = this.#facts.dataNodes, powerSets = []] = await Promise.all([
-      this.#observer.service.listDataNodes?.(),
-      this.#observer.service.listPowerSets?.(),
+    const [dataNodes, powerSets] = await Promise.all([
+      this.#observer.service.listDataNodes(),
+      this.#observer.service.listPowerSets(),
     ]);
     this.#update({ dataNodes, powerSets });
   }
 
   async #observeServers(): Promise<void> {
     if (!this.#facts.kinds.includes('ip-change')) return;
-    const nodes = (await this.#observer.service.listServerNodes?.()) ?? [];
+    const nodes = await this.#observer.service.listServerNodes();
     this.#update({ serverNodes: [...(this.#facts.serverNodes ?? []), ...nodes] });
   }
 

@@ -2,17 +2,12 @@
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import { hold, openScope } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
+import type { CheckedService, UnitFailure } from './checked-service.js';
 import { StatusError, sendProbe } from './http-probe.js';
 import type { HttpProbe, ProbeEndpoint } from './http-probe.js';
 import { ProbeWorkload } from './probe-workload.js';
-import type { UnitFailure } from './problem-monitor.js';
 import { describeSlowness } from './slow-service.js';
-import type {
-  CheckedService,
-  PreparedWorkload,
-  SourceOptions,
-  WorkloadSource,
-} from './workload-source.js';
+import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
 export type ProbeSourceOptions = {
   /** If there are any, they replace the client. */

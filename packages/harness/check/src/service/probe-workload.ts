@@ -2,12 +2,9 @@
 // before.
 import type { ResolvedClientOptions } from '../workload/service-options.js';
 import { ServiceWorkload, probe } from '../workload/service-workload.js';
-import type {
-  ServiceEnvironment,
-  ServiceRequest,
-  WorkloadProbe,
-} from '../workload/service-workload.js';
+import type { ServiceRequest, WorkloadProbe } from '../workload/service-workload.js';
 import { probeAction } from '../workload/traffic.js';
+import type { CheckedService } from './checked-service.js';
 import { StatusError, formatProbe, sendProbe } from './http-probe.js';
 import type { ProbeEndpoint } from './http-probe.js';
 import { UsualResponses } from './usual-responses.js';
@@ -36,11 +33,11 @@ export class ProbeWorkload extends ServiceWorkload {
   constructor(
     endpoints: readonly ProbeEndpoint[],
     { rate, burstRate, timeoutMs, ...options }: ProbeOptions,
-    marks: ServiceEnvironment['marks'],
+    marks: CheckedService['listMarks'],
   ) {
     const nodes = [...new Set(endpoints.map(({ node }) => node))];
     const clients = Math.max(options.clients, nodes.length);
-    super({ nodes, clients, rate, timeoutMs }, { ...(marks && { marks }) });
+    super({ nodes, clients, rate, timeoutMs }, { marks });
     this.#endpoints = [...endpoints];
     this.#burstRate = burstRate;
     this[probe] = {

@@ -1,19 +1,8 @@
 // Shows the errors of the client and of the units while a check waits for a service that has no fault.
 import { escapeControls, systemClock } from '@corral/kit';
 import type { ClusterError } from '@corral/kit';
+import type { UnitFailure } from './checked-service.js';
 import type { ClientErrors, RepeatedError } from './client-errors.js';
-
-export type UnitFailure = {
-  /** The units that have failed or are being restarted. */
-  readonly units: readonly string[];
-  /** Such as "db.service does not stay up on w1". */
-  readonly text: string;
-  readonly log: readonly string[];
-  /** Whether systemd no longer restarts the unit. */
-  readonly hasGivenUp: boolean;
-  /** The error for a check that cannot start because of this failure. */
-  readonly error: ClusterError;
-};
 
 type MonitorOptions = {
   readonly findUnitFailure: () => Promise<UnitFailure | undefined>;

@@ -6,12 +6,13 @@ import { listFaultRows } from './fault-effects.js';
 import { toUntestedRow } from '../report/fault-table.js';
 import type { FaultRow } from '../report/fault-table.js';
 import { hasSucceeded, listSentSince } from '../workload/traffic.js';
+import type { FaultableService } from './checked-service.js';
 import { listUntouchedServices } from './coverage.js';
 import type { ProjectObserver } from './fault-plan.js';
 import { withoutJobs } from './project.js';
 import type { Service } from './project.js';
 import { ReadSampler } from './read-sampler.js';
-import type { FaultableService, ServiceTarget } from './service-target.js';
+import type { ServiceTarget } from './service-target.js';
 
 export type ProjectSummary = {
   readonly table: readonly FaultRow[];
@@ -56,7 +57,7 @@ export class ProjectRun implements AsyncDisposable {
   async summarize(run: RoundsRun, endReason = 'not in the schedule'): Promise<ProjectSummary> {
     const { injected, hasAnomaly, runError } = run;
     const { clients, exits } = this.#target;
-    const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
+    const jobNodes = await this.#service.listJobs().catch((): readonly string[] => []);
     // A container that has completed after its faults keeps their rows.
     const hitNodes = injected.flatMap(({ faults }) => faults.flatMap(({ nodes }) => nodes));
     const layout = withoutJobs(

@@ -3,6 +3,7 @@ import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/k
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { RecoveryError } from '../report/facts.js';
 import { startTimeLimit, unlessAborted } from '../waits.js';
+import type { FaultableService } from './checked-service.js';
 import { describeOverload } from './slow-service.js';
 
 export type RecoveryOptions = {
@@ -13,16 +14,6 @@ export type RecoveryOptions = {
   readonly watchRecovery?: (() => Disposable) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
-
-export interface RecoveryHost {
-  /**
-   * Ends the restart delays of the containers that have kept exiting in this round, and returns whether there are any.
-   * Docker's delay grows to a minute, so a recovery that has timed out then deserves one more wait.
-   */
-  skipRestartDelays?(): Promise<boolean>;
-  /** Returns the share of a core that a busy process gets now. */
-  readonly measureCpuShare?: () => number;
-}
 
 type WaitOptions = RecoveryOptions & {
   readonly signal: AbortSignal;
@@ -39,25 +30,27 @@ const loadIntervalMs = 5_000;
  */
 export async function waitForRecovery<T>(
   wait: () => Promise<T>,
-  host: RecoveryHost,
+  host: Pick<FaultableService, 'skipRestartDelays' | 'measureCpuShare'>,
   options: WaitOptions,
 ): Promise<T> {
   using _ = options.hasFaults ? options.watchRecovery?.() : undefined;
   const waitWithoutDelays = (): Promise<T> =>
     wait().catch(async (error: unknown) => {
       const isSlow = hasErrorCode(error, 'E_TIMEOUT') && !isFinal(error);
-      if (isSlow && (await host.skipRestartDelays?.()) === true) return wait();
+      if (isSlow && (await host.skipRestartDelays())) return wait();
       throw error;
     });
-  const { measureCpuShare = () => 1 } = host;
   const cpuShares: number[] = [];
-  const timer = systemClock.every(loadIntervalMs, () => void cpuShares.push(measureCpuShare()));
+  const timer = systemClock.every(
+    loadIntervalMs,
+    () => void cpuShares.push(host.measureCpuShare()),
+  );
   try {
     return await (options.hasFaults ? withRecoveryCommand(waitWithoutDelays, options) : wait());
   } catch (error) {
     const problem = describeTimeout(error);
     if (!options.hasFaults) throw toNotWorkingError(problem, error);
-    cpuShares.push(measureCpuShare());
+    cpuShares.push(host.measureCpuShare());
     const overload = describeOverload(cpuShares.reduce((a, b) => a + b) / cpuShares.length);
     if (overload === undefined || isFinal(error)) throw error;
     throw new ClusterError('E_FAILED', `${problem}; that proves nothing, because ${overload}`, {

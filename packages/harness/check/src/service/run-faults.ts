@@ -20,10 +20,11 @@ import type { RunningWorkload } from '../workload/service-workload.js';
 import { ProjectRun } from './project-run.js';
 import type { ProjectSummary } from './project-run.js';
 import { ServiceTarget } from './service-target.js';
-import type { FaultableService, TargetOptions } from './service-target.js';
+import type { TargetOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
 import { listTrafficGaps } from './traffic-gaps.js';
 import type { Gap, Note } from '../report/facts.js';
+import type { FaultableService } from './checked-service.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -127,7 +128,7 @@ export function prepareFaults(
     const isShort = run.gaps.some(({ kind }) => kind === 'out-of-time');
     const endReason = isShort ? tooShortReason : 'no requested fault applies to it';
     const summary = await project.summarize(ending, schedule === undefined ? endReason : undefined);
-    const omitted = (service.userUnits ?? []).filter(
+    const omitted = service.userUnits.filter(
       (unit) => !(unit in layout.nodesByUnit) && !summary.jobs.some((job) => job.unit === unit),
     );
     const gaps = [
@@ -164,7 +165,7 @@ async function listNotes(
 ): Promise<readonly Note[]> {
   const hasFinding = hasAnomaly || runError?.code === 'E_TIMEOUT';
   const clues = hasFinding
-    ? await service.findClues?.(periods.at(-1)?.from ?? 0).catch(() => [])
+    ? await service.findClues(periods.at(-1)?.from ?? 0).catch(() => [])
     : [];
   const names = Object.keys(faults).length === 0 ? [] : untouched.map(({ name }) => name);
   return [
@@ -173,8 +174,8 @@ async function listNotes(
       kind: 'manual-recovery',
       text: `${describeTime(at, periods)} (${after})`,
     })),
-    ...(clues ?? []).map((text): Note => ({ kind: 'clue', text })),
-    ...(service.listNotes?.() ?? []),
+    ...clues.map((text): Note => ({ kind: 'clue', text })),
+    ...service.listNotes(),
     ...(names.length === 0 ? [] : [{ kind: 'untouched', names } as const]),
   ];
 }

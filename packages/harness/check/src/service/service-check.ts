@@ -13,6 +13,7 @@ import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
+import type { CheckedService } from './checked-service.js';
 import { ClientSource } from './client-source.js';
 import type { ClientSourceOptions } from './client-source.js';
 import { copiesGap } from './client-workload.js';
@@ -37,12 +38,7 @@ import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import { collectServiceFacts } from './service-report.js';
 import { addSlownessAdvice } from './slow-service.js';
-import type {
-  CheckedService,
-  PreparedWorkload,
-  SourceOptions,
-  WorkloadSource,
-} from './workload-source.js';
+import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
 export type ServiceCheckOptions = PreparedOptions &
   Pick<SourceOptions, 'clients' | 'rate'> &
@@ -109,7 +105,7 @@ export async function runServiceCheck(
     layout,
     recoveryMs,
     lateWriteMs: shortRecoveryMs,
-    idleMs: service.flushMs ?? 0,
+    idleMs: service.flushMs,
     onReady(writers = [], primaries) {
       setup.finish(describeBaseline(layout, writers, primaries));
       monitor.ignoreCurrentErrors();
@@ -153,7 +149,7 @@ async function startWorkload(
   const signal = AbortSignal.any([outerSignal, givenUp.signal]);
   const rejectStart = async (error: unknown): Promise<never> => {
     signal.throwIfAborted();
-    await service.requireRoom?.();
+    await service.requireRoom();
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
     // A timeout before the first fault is a mistake in the setup, and not a verdict on the service.
     throw source.explainStartTimeout(error, await service.findUnitFailure().catch(() => undefined));
@@ -162,7 +158,7 @@ async function startWorkload(
   const prepared = await source.prepare(signal).catch(rejectStart);
   const { workload } = prepared;
   try {
-    await hold(service.flushMs ?? 0, signal);
+    await hold(service.flushMs, signal);
     // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
     // installed long before a fault.
     await service.syncDisks();
@@ -226,7 +222,7 @@ async function finishRun(
     isProbed ? evaluateProbes : undefined,
   );
   if (!signal.aborted && (runError !== undefined || evaluation.anomalies.length > 0))
-    await service.requireRoom?.();
+    await service.requireRoom();
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
   if (evaluation.result.verdict === 'violation')
     readStep?.finish(`${readText} · found an anomaly`, 'failed');

@@ -2,10 +2,10 @@
 import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit';
 import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
-import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
+import type { NodeControl, Target } from '../engine/target.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { RecoveryError, toLimit } from '../report/facts.js';
-import type { Gap, Note, RecoveryFindingKind } from '../report/facts.js';
+import type { Gap, RecoveryFindingKind } from '../report/facts.js';
 import { openScope } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
@@ -13,55 +13,19 @@ import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
 import { isSaturated } from './error-share.js';
 import { describeTimeout, waitForRecovery } from './recovery-wait.js';
-import type { RecoveryHost, RecoveryOptions } from './recovery-wait.js';
+import type { RecoveryOptions } from './recovery-wait.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
 import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../workload/traffic.js';
+import { ServiceDownError } from './checked-service.js';
+import type { FaultableService, UnitExit } from './checked-service.js';
 import { describeLastError, waitForNode, waitForStreak, waitForWrites } from './overtime.js';
 import { hasOtherServices, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { RequestBaseline, describeShare } from './request-baseline.js';
 import { ServiceRoles } from './service-roles.js';
 import { UnexpectedExits } from './unexpected-exits.js';
-import type { ExitSource, UnitExit } from './unexpected-exits.js';
-import { ServiceDownError, unitCheckMs, watchUnits } from './unit-watch.js';
-
-/** The part of a cluster that a schedule needs. */
-export interface FaultableService extends FaultInjector, ExitSource, RecoveryHost {
-  readonly layout: ServiceLayout;
-  /** The nodes that may run any unit of the user, selected or not. Default: the layout's targets. */
-  readonly userNodes?: readonly string[];
-  /** All units of the user, selected or not. */
-  readonly userUnits?: readonly string[];
-  /** Returns the nodes on which a service has written to its disk. Default: the layout's `diskTargets`. */
-  listDataNodes?(): Promise<readonly string[]>;
-  /** Returns the sets of nodes that lose power together, because they share written data. */
-  listPowerSets?(): Promise<readonly (readonly string[])[]>;
-  /** Returns the nodes to which another container is connected, or has been in the last minute. */
-  listServerNodes?(): Promise<readonly string[]>;
-  /** Throws ClusterError E_DISK_LOW if a disk is full without a fault, which is then the likely cause of a failure. */
-  requireRoom?(): Promise<void>;
-  /** Called when the service has recovered from a round. */
-  endRound?(): void;
-  /** Returns what points to the service that has broken since `since`. */
-  findClues?(since: number): Promise<readonly string[]>;
-  /**
-   * Describes the containers that were healthy before the first fault, and are still unhealthy after `withinMs`. Without
-   * `awaitsStart`, it ignores those whose health is not known yet.
-   */
-  findUnhealthy?(
-    withinMs: number,
-    signal?: AbortSignal,
-    awaitsStart?: boolean,
-  ): Promise<readonly string[]>;
-  /** Returns what a report has to say about the containers, and about how the cluster differs from their description. */
-  listNotes?(): readonly Note[];
-  /**
-   * Starts the node's units if they are down, and waits until they stay up. Describes those that do not. Rejects with
-   * `ServiceDownError` if one is down, and must not be started.
-   */
-  restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
-}
+import { unitCheckMs, watchUnits } from './unit-watch.js';
 
 export type TargetOptions = RecoveryOptions & {
   /** Replaces the service's own layout, if the requests go to other nodes. */
@@ -148,8 +112,7 @@ export class ServiceTarget implements Target {
     this.#roles = new ServiceRoles(this.clients, layout, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
     this.#baseline = new RequestBaseline(this.clients);
-    const { userNodes = layout.targets } = service;
-    this.bypassDetector = new BypassDetector(service, userNodes, serviceClients);
+    this.bypassDetector = new BypassDetector(service, service.userNodes, serviceClients);
     this.control = {
       inject: async (spec, injectOptions) => {
         if (this.#isRoundOver) await this.#startRound();
@@ -275,8 +238,7 @@ export class ServiceTarget implements Target {
         throw this.#toError('lasting-errors', `${errors}; ${describeLastError(this.clients)}`);
     });
     await this.#wait(this.#signal, async (signal) => {
-      const unhealthy =
-        (await this.#service.findUnhealthy?.(this.#recoveryMs, signal, isThorough)) ?? [];
+      const unhealthy = await this.#service.findUnhealthy(this.#recoveryMs, signal, isThorough);
       if (unhealthy.length > 0) throw this.#toError('unhealthy', unhealthy.join('; '));
     });
   }
@@ -347,7 +309,7 @@ export class ServiceTarget implements Target {
   async #startRound(): Promise<void> {
     this.#isRoundOver = false;
     this.#hasFaults = true;
-    this.bypassDetector.forget((await this.#service.listJobs?.()) ?? []);
+    this.bypassDetector.forget(await this.#service.listJobs());
   }
 
   /** Gives each write time to arrive, and finds a rate at which writes do not pile up. */
@@ -452,7 +414,7 @@ export class ServiceTarget implements Target {
       (max, request) => (hasSucceeded(request) ? max : Math.max(max, request.returnedAt ?? max)),
       this.hasExitedSince(since) ? systemClock.now() : Math.max(...restoredAt.values()),
     );
-    this.#service.endRound?.();
+    this.#service.endRound();
     if ((await settledAt) > deadline)
       this.#limits.set(
         `a recovery ${limit}`,

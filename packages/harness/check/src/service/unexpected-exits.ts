@@ -3,22 +3,9 @@ import { errorMessage } from '@corral/kit';
 import type { Period } from '../engine/runner.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
+import type { FaultableService, UnitExit } from './checked-service.js';
 
-export type UnitExit = {
-  readonly unit: string;
-  readonly node: string;
-  /** In the time of `systemClock.now()`. */
-  readonly at: number;
-  /** Such as `code=exited, status=1/FAILURE`. */
-  readonly status: string;
-};
-
-export interface ExitSource {
-  /** Returns the exits on the node that no fault caused, since the last call. */
-  readExits(node: string): Promise<readonly UnitExit[]>;
-  /** Returns the nodes whose programs have turned out to be one-shot jobs, by completing. */
-  listJobs?(): Promise<readonly string[]>;
-}
+type ExitSource = Pick<FaultableService, 'readExits' | 'listJobs'>;
 
 export class UnexpectedExits {
   readonly #source: ExitSource;
@@ -45,7 +32,7 @@ export class UnexpectedExits {
   async update(node: string): Promise<readonly UnitExit[]> {
     try {
       const exits = await this.#source.readExits(node);
-      const jobs = exits.length === 0 ? [] : ((await this.#source.listJobs?.()) ?? []);
+      const jobs = exits.length === 0 ? [] : await this.#source.listJobs();
       this.#exits = [...this.#exits, ...exits].filter((exit) => !jobs.includes(exit.node));
       this.#exits.sort((a, b) => a.at - b.at);
       this.#errors.delete(node);

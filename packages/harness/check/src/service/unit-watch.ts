@@ -1,29 +1,19 @@
 // Decides whether the units on a node stay up after a round.
 import { systemClock } from '@corral/kit';
 import { hold } from '../waits.js';
-import type { UnexpectedExits } from './unexpected-exits.js';
+import type { UnitExit } from './checked-service.js';
 
 type UnitWatchOptions = {
   /** Returns the problem of a unit that is down. */
   readonly restore: () => Promise<string | undefined>;
   /** Returns the exits so far of the units that have to run. */
-  readonly listExits: () => ReturnType<UnexpectedExits['update']>;
+  readonly listExits: () => Promise<readonly UnitExit[]>;
   readonly recoveryMs: number;
   /** A unit that has exited by itself has recovered once it has run for this long without another exit. */
   readonly stableMs: number;
   readonly clientsSettled: AbortSignal;
   readonly signal: AbortSignal;
 };
-
-/** A service has exited by itself, and nothing will start it again. */
-export class ServiceDownError extends Error {
-  readonly node: string;
-
-  constructor(node: string, message: string) {
-    super(message);
-    this.node = node;
-  }
-}
 
 export const unitCheckMs = 5_000;
 const exitCheckMs = 2_000;

@@ -1,28 +1,10 @@
 // What a check of an application needs from the origin of its requests: the user's client program, or probes.
-import type { TimelineEvent } from '@corral/history-checker';
 import type { ClusterError } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
+import type { UnitFailure } from './checked-service.js';
 import type { ClientErrors } from './client-errors.js';
-import type { PublishedAddresses } from './client-pool.js';
 import type { ClientWorkload } from './client-workload.js';
-import type { UnitFailure } from './problem-monitor.js';
-import type { FaultableService } from './service-target.js';
-
-export interface CheckedService extends FaultableService {
-  readonly addresses: PublishedAddresses;
-  /** How long the service gets to pass its setup to the kernel, before `syncDisks`. Default: 0. */
-  readonly flushMs?: number;
-  /** Each node's own IP address. */
-  readonly nodeAddresses: Readonly<Record<string, string>>;
-  /** Describes the units that have failed or are being restarted, if one of the service's is among them. */
-  findUnitFailure(): Promise<UnitFailure | undefined>;
-  /** Returns the cluster's events so far. */
-  readonly listMarks?: () => readonly TimelineEvent[];
-  /** Writes all cached data to the disks of the service's nodes. */
-  syncDisks(): Promise<unknown>;
-  workload(options: ClientWorkload['calls']): ServiceWorkload;
-}
 
 export type SourceOptions = {
   readonly seed: number;

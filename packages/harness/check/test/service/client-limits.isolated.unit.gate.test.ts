@@ -2,9 +2,9 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { UnitFailure } from '../../src/service/checked-service.js';
 import { ClientPool } from '../../src/service/client-pool.js';
 import { waitForWrites } from '../../src/service/overtime.js';
-import type { UnitFailure } from '../../src/service/problem-monitor.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';

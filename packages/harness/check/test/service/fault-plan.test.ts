@@ -18,7 +18,7 @@ import { layout as replicated } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
 type Options = Partial<Omit<ProjectObserver, 'service'>> &
-  ProjectObserver['service'] &
+  Partial<ProjectObserver['service']> &
   Partial<Pick<PlanOptions, 'kinds'>> & {
     readonly data?: readonly string[];
     readonly servers?: readonly string[];
@@ -48,6 +48,8 @@ async function plan(layout: ServiceLayout, options: Options = {}) {
       onRandomRounds: () => (plannedCount = rounds.length),
       ...options,
       service: {
+        listJobs: () => Promise.resolve([]),
+        listPowerSets: () => Promise.resolve([]),
         listDataNodes: () => Promise.resolve(data),
         listServerNodes: () => Promise.resolve(servers),
         ...options,

@@ -2,11 +2,11 @@
 import { seededPrng, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Round } from '../../src/engine/schedule.js';
+import { ServiceDownError } from '../../src/service/checked-service.js';
+import type { CheckedService } from '../../src/service/checked-service.js';
 import { ClientPool } from '../../src/service/client-pool.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
-import { ServiceDownError } from '../../src/service/unit-watch.js';
-import type { CheckedService } from '../../src/service/workload-source.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';

@@ -4,10 +4,10 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { CheckedService } from '../../src/service/checked-service.js';
 import { formatProbe, parseProbe, sendProbe } from '../../src/service/http-probe.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
-import type { CheckedService } from '../../src/service/workload-source.js';
 import { createFakeService } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
@@ -96,8 +96,6 @@ describe('a check with probes', { timeout: 60_000 }, () => {
       heal: () => Promise.resolve((faults.down = '')),
       addresses,
       nodeAddresses: { 'web-1': '', 'web-2': '' },
-      findUnitFailure: () => Promise.resolve(undefined),
-      syncDisks: () => Promise.resolve(),
       workload: () => expect.unreachable(),
     };
     const rounds = ['db', 'cache'].map((node) => ({

@@ -1,9 +1,9 @@
 // Tests how a schedule is injected and healed, and when a service counts as recovered.
 import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
+import type { FaultableService } from '../../src/service/checked-service.js';
 import { prepareFaults } from '../../src/service/run-faults.js';
 import type { FaultRunOptions, PreparedOptions } from '../../src/service/run-faults.js';
-import type { FaultableService } from '../../src/service/service-target.js';
 import { probe } from '../../src/workload/service-workload.js';
 import { Workload } from '../../src/workload/workload.js';
 import { installFakeClock } from '../support/fake-clock.js';

@@ -2,12 +2,13 @@
 import type { Operation } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
+import type { CheckedService, FaultableService } from '../../src/service/checked-service.js';
 import type { ServiceLayout } from '../../src/service/project.js';
-import type { FaultableService } from '../../src/service/service-target.js';
 import { describeFault } from '../../src/timeline.js';
 import type { RunningWorkload } from '../../src/workload/service-workload.js';
 
 const workers = ['w1', 'w2', 'w3'];
+const listNone = (): Promise<never[]> => Promise.resolve([]);
 
 export const layout: ServiceLayout = {
   unit: 'db.service',
@@ -63,14 +64,44 @@ export function createBusyClient(
   };
 }
 
+/** A service of units that always run, on a host that is never busy. */
+export class IdleService implements Omit<CheckedService, 'inject' | 'heal' | 'workload'> {
+  readonly layout: ServiceLayout;
+  readonly userNodes: readonly string[];
+  readonly userUnits: readonly string[] = [];
+  readonly addresses = {};
+  readonly nodeAddresses = {};
+  readonly flushMs = 0;
+
+  constructor(serviceLayout = layout) {
+    this.layout = serviceLayout;
+    this.userNodes = serviceLayout.targets;
+  }
+
+  readonly listJobs = listNone;
+  readonly listDataNodes = () => Promise.resolve(this.layout.diskTargets);
+  readonly listPowerSets = listNone;
+  readonly listServerNodes = listNone;
+  readonly requireRoom = () => Promise.resolve();
+  readonly endRound = () => undefined;
+  readonly skipRestartDelays = () => Promise.resolve(false);
+  readonly findUnhealthy = listNone;
+  readonly listNotes = () => [];
+  readonly measureCpuShare = () => 1;
+  readonly readExits = listNone;
+  readonly findClues: CheckedService['findClues'] = listNone;
+  readonly restoreUnit: CheckedService['restoreUnit'] = () => Promise.resolve(undefined);
+  readonly findUnitFailure = () => Promise.resolve(undefined);
+  readonly listMarks = () => [];
+  readonly syncDisks = () => Promise.resolve();
+}
+
 export function createFakeService(
   overrides: Partial<FaultableService> = {},
-): FaultableService & { readonly events: string[] } {
+): Omit<CheckedService, 'workload'> & { readonly events: string[] } {
   const events: string[] = [];
   const record = (text: string): number => events.push(`${systemClock.now()} ${text}`);
-  return {
-    layout,
-    events,
+  const recorded: Pick<FaultableService, 'inject' | 'heal' | 'restoreUnit'> = {
     inject: (spec) =>
       Promise.resolve({
         id: record(describeFault(spec)),
@@ -80,9 +111,8 @@ export function createFakeService(
       }),
     heal: (faults) => Promise.resolve(record(`heal ${faults.map(({ id }) => id).join()}`)),
     restoreUnit: (node) => Promise.resolve(void record(`restore ${node}`)),
-    readExits: () => Promise.resolve([]),
-    ...overrides,
   };
+  return Object.assign(new IdleService(overrides.layout), { events, ...recorded, ...overrides });
 }
 
 /** Rejects like the kill of a unit that is not running. */

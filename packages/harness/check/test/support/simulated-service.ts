@@ -1,14 +1,14 @@
 // A replicated set with a primary and two replicas, together with its client program. It runs on the fake clock.
 import { systemClock } from '@corral/kit';
 import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
+import type { CheckedService } from '../../src/service/checked-service.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
-import type { CheckedService } from '../../src/service/workload-source.js';
 import { hold } from '../../src/waits.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { CallContext } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
-import { layout } from './fake-service.js';
+import { IdleService, layout } from './fake-service.js';
 
 type Response = Omit<ClientResponse, 'id'>;
 
@@ -35,10 +35,7 @@ export type SimulationOptions = {
   ) => Response | 'hang' | undefined;
 };
 
-export class SimulatedService implements CheckedService {
-  readonly layout = layout;
-  readonly addresses = {};
-  readonly nodeAddresses = {};
+export class SimulatedService extends IdleService implements CheckedService {
   /** The `op` of every request. */
   readonly requests: string[] = [];
   readonly injected: Fault[] = [];
@@ -51,6 +48,7 @@ export class SimulatedService implements CheckedService {
   #isolatedPrimary: string | undefined;
 
   constructor(options: SimulationOptions) {
+    super();
     this.#options = options;
   }
 
@@ -84,11 +82,6 @@ export class SimulatedService implements CheckedService {
     }
     return Promise.resolve();
   }
-
-  readonly readExits = (): Promise<[]> => Promise.resolve([]);
-  readonly restoreUnit = (): Promise<undefined> => Promise.resolve(undefined);
-  readonly findUnitFailure = (): Promise<undefined> => Promise.resolve(undefined);
-  readonly syncDisks = (): Promise<void> => Promise.resolve();
 
   workload(calls: object): SetWorkload {
     return new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() });

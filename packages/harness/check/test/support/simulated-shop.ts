@@ -2,13 +2,14 @@
 // its node. It runs on the fake clock.
 import { systemClock } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '../../src/faults.js';
+import { ServiceDownError } from '../../src/service/checked-service.js';
+import type { CheckedService } from '../../src/service/checked-service.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
 import type { ServiceLayout } from '../../src/service/project.js';
-import type { CheckedService } from '../../src/service/workload-source.js';
-import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
+import { IdleService } from './fake-service.js';
 import { toProjectLayout } from './project-layout.js';
 
 export type ShopOptions = {
@@ -32,10 +33,7 @@ export type ShopOptions = {
 export const shopServices = ['api*2', 'db', 'queue', 'worker'];
 const restartMs = 1_000;
 
-export class SimulatedShop implements CheckedService {
-  readonly layout: ServiceLayout;
-  readonly addresses = {};
-  readonly nodeAddresses = {};
+export class SimulatedShop extends IdleService implements CheckedService {
   /** The longest that the queue has been. */
   backlogMax = 0;
   readonly #options: ShopOptions;
@@ -50,8 +48,8 @@ export class SimulatedShop implements CheckedService {
   #dbCrashedAt = Infinity;
 
   constructor(options: ShopOptions) {
+    super(options.layout ?? toProjectLayout(shopServices));
     this.#options = options;
-    this.layout = options.layout ?? toProjectLayout(shopServices);
   }
 
   inject(spec: FaultSpec): Promise<FaultRecord | undefined> {
@@ -82,23 +80,18 @@ export class SimulatedShop implements CheckedService {
     return Promise.resolve();
   }
 
-  restoreUnit(node: string): Promise<undefined> {
+  override readonly restoreUnit = (node: string): Promise<undefined> => {
     // The worker notices the lost connection only after the first writes have resumed.
     const hasExited =
       this.#options.bug === 'worker-exits' && systemClock.now() > this.#dbCrashedAt + 4_000;
     return hasExited && node === 'worker'
       ? Promise.reject(new ServiceDownError(node, 'worker exited'))
       : Promise.resolve(undefined);
-  }
+  };
 
-  readonly readExits = (): Promise<[]> => Promise.resolve([]);
-  readonly findUnitFailure = (): Promise<undefined> => Promise.resolve(undefined);
-  readonly syncDisks = (): Promise<void> => Promise.resolve();
-  readonly findClues = () => Promise.resolve(['a clue']);
-
-  listDataNodes(): Promise<readonly string[]> {
-    return Promise.resolve(this.#options.bug === 'volatile-queue' ? ['db'] : ['db', 'queue']);
-  }
+  override readonly findClues = () => Promise.resolve(['a clue']);
+  override readonly listDataNodes = () =>
+    Promise.resolve(this.#options.bug === 'volatile-queue' ? ['db'] : ['db', 'queue']);
 
   workload(calls: object): SetWorkload {
     return new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() });

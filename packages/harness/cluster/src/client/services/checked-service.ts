@@ -6,21 +6,24 @@ import {
   openScope,
   recoveryTimeoutMs,
 } from '@corral/check/service';
-import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/service';
+import type {
+  CheckedService,
+  ContainerObserver,
+  ServiceLayout,
+  UnitFailure,
+} from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { listSharedDisks } from '../../model/plan/compose-data.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
-import { ComposeOperator } from './compose-operator.js';
-import { toComposeService } from './compose-service.js';
-import { ComposeStates } from './compose-states.js';
+import { openComposeProject } from './compose-service.js';
 import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
 import { findLayout, findUserPrograms } from './service-layout.js';
-import { ServiceLogs } from './service-logs.js';
+import { listLoggedErrors } from './service-logs.js';
 import { ServiceRecovery } from './service-recovery.js';
 import { UnitExitReader } from './unit-exits.js';
-import { UnitFailures } from './unit-failures.js';
+import { describeUnitFailures, findUnitFailure } from './unit-failures.js';
 import { UnitOperator } from './unit-operator.js';
 
 export type ServiceSelection = {
@@ -40,7 +43,7 @@ type OpenOptions = ServiceSelection & {
 };
 
 type WaitOptions = ServiceSelection & {
-  readonly failures: UnitFailures;
+  readonly environment: Environment;
   readonly report: (failure: UnitFailure | undefined) => void;
 };
 
@@ -58,44 +61,43 @@ export async function openService(
   cluster: HostCluster,
   options: OpenOptions,
 ): Promise<CheckedService> {
-  const failures = new UnitFailures(cluster, options.environment ?? {});
+  const { environment = {}, signal } = options;
   const reportedUnits = new Set<string>();
   const report = (failure: UnitFailure | undefined): void => {
     if (failure === undefined || failure.units.every((unit) => reportedUnits.has(unit))) return;
     for (const unit of failure.units) reportedUnits.add(unit);
     options.onUnitFailure?.(failure);
   };
-  const layout = await waitForService(cluster, { ...options, failures, report });
+  const layout = await waitForService(cluster, { ...options, environment, report });
   const { plan } = cluster;
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
-  const logs = new ServiceLogs(cluster, layout, options.environment ?? {});
-  const states = plan.compose && new ComposeStates(cluster, layout, logs);
-  const operator = states && new ComposeOperator(cluster, layout, states, options);
-  const recovery = new ServiceRecovery(
-    cluster,
-    operator ?? new UnitOperator(cluster, layout),
-    options.signal,
-  );
+  const compose = plan.compose && openComposeProject(cluster, layout, environment, options);
+  const operator = compose?.operator ?? new UnitOperator(cluster, layout);
+  const recovery = new ServiceRecovery(cluster, operator, signal);
   const requiredUnits = layout.services.flatMap(({ unit, mustRun }) => (mustRun ? unit : []));
-  const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
+  const exits = new UnitExitReader(cluster, layout, environment);
   // The clients keep this object, so it is updated in place when a fault has changed an address.
   const nodeAddresses: Record<string, string> = {};
   const readAddresses = (): void => {
     for (const { name, address } of cluster.plan.nodes) nodeAddresses[name] = address;
   };
   readAddresses();
-  const service: CheckedService = {
-    layout,
+  return {
+    ...(compose?.containers ?? withoutContainers(layout)),
+    layout: compose?.layout ?? layout,
     addresses,
     flushMs: layout.diskTargets.length === 0 ? 0 : flushMs,
     nodeAddresses,
     ...(await findUserPrograms(cluster)),
     measureCpuShare,
     listMarks: () => cluster.timeline.marks,
-    findUnitFailure: () => failures.find(requiredUnits),
-    findClues: (since) => logs.listErrors(since),
+    findUnitFailure: () => findUnitFailure(cluster, environment, requiredUnits),
+    findClues: async (since) => [
+      ...((await compose?.findClues()) ?? []),
+      ...(await listLoggedErrors(cluster, environment, layout, since)),
+    ],
     syncDisks: () => syncDisks(cluster, layout.diskTargets),
     inject: (spec, injectOptions) =>
       exits.during(spec, () => recovery.inject(spec, injectOptions)).finally(readAddresses),
@@ -104,7 +106,21 @@ export async function openService(
     restoreUnit: (...args) => recovery.restoreUnit(...args),
     readExits: (node) => exits.read(node),
   };
-  return states && operator ? toComposeService(cluster, service, states, operator) : service;
+}
+
+function withoutContainers({ diskTargets }: ServiceLayout): ContainerObserver {
+  const listNone = () => Promise.resolve([]);
+  return {
+    listJobs: listNone,
+    listDataNodes: () => Promise.resolve(diskTargets),
+    listPowerSets: listNone,
+    listServerNodes: listNone,
+    requireRoom: () => Promise.resolve(),
+    endRound: () => undefined,
+    skipRestartDelays: () => Promise.resolve(false),
+    findUnhealthy: listNone,
+    listNotes: () => [],
+  };
 }
 
 /** The default selection can change during the wait, as when a setup job completes and lets other units start. */
@@ -121,7 +137,11 @@ async function waitForService(cluster: HostCluster, options: WaitOptions): Promi
     const current = await Promise.race([
       Promise.all(waits).then(
         () => findLayout(cluster, options.unit),
-        (error: unknown) => rejectSlowStart(error, options),
+        async (error: unknown) => {
+          throw hasErrorCode(error, 'E_TIMEOUT')
+            ? await toSlowStartError(cluster, error, options)
+            : error;
+        },
       ),
       watchUnits(cluster, layout, { ...options, signal }),
     ]);
@@ -136,23 +156,23 @@ async function waitForLayout(
   options: WaitOptions,
   deadline: number,
 ): Promise<ServiceLayout> {
-  const { unit, failures, report, signal } = options;
+  const { unit, environment, report, signal } = options;
   for (;;) {
     try {
       return await findLayout(cluster, unit);
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== 'E_CONFIG') throw error;
-      if (error.details['isStarting'] !== true) throw await addUnitFailure(error, failures);
-      if (systemClock.now() > deadline) throw await toSlowStartError(error, options);
-      report(await failures.find());
+      if (error.details['isStarting'] !== true)
+        throw addUnitFailure(error, await findUnitFailure(cluster, environment));
+      if (systemClock.now() > deadline) throw await toSlowStartError(cluster, error, options);
+      report(await findUnitFailure(cluster, environment));
       await systemClock.sleep(watchIntervalMs, { signal });
     }
   }
 }
 
 /** A unit that has failed may have kept the selected ones from starting. */
-async function addUnitFailure(error: ClusterError, failures: UnitFailures): Promise<ClusterError> {
-  const failure = await failures.find();
+function addUnitFailure(error: ClusterError, failure: UnitFailure | undefined): ClusterError {
   if (failure === undefined) return error;
   const { code, message, remedies, details } = error;
   return new ClusterError(code, `${message}; ${failure.text}`, {
@@ -161,16 +181,13 @@ async function addUnitFailure(error: ClusterError, failures: UnitFailures): Prom
   });
 }
 
-async function rejectSlowStart(cause: unknown, options: WaitOptions): Promise<never> {
-  throw hasErrorCode(cause, 'E_TIMEOUT') ? await toSlowStartError(cause, options) : cause;
-}
-
 async function toSlowStartError(
+  cluster: HostCluster,
   cause: unknown,
-  { failures, recoveryMs = recoveryTimeoutMs }: WaitOptions,
+  { environment, recoveryMs = recoveryTimeoutMs }: WaitOptions,
 ): Promise<ClusterError> {
   const headline = `the service has not started within ${recoveryMs / 1_000} s, but ${describeSlowness()}`;
-  const { text, log } = await failures.describe();
+  const { text, log } = await describeUnitFailures(cluster, environment);
   // The error of a wait continues with its unit's state and log, which matter if that unit has simply exited.
   const [reason = '', ...lines] = errorMessage(cause).split(/:?\n/);
   return new ClusterError('E_FAILED', `${headline}: ${text && `${text}; `}${reason}`, {
@@ -187,11 +204,12 @@ async function toSlowStartError(
 async function watchUnits(
   cluster: HostCluster,
   layout: ServiceLayout,
-  { unit, failures, report, signal }: WaitOptions,
+  { unit, environment, report, signal }: WaitOptions,
 ): Promise<ServiceLayout> {
   for (;;) {
     // Any unit is reported, because the selected ones may be waiting for it.
-    const failure = await failures.find(Object.keys(layout.nodesByUnit), { includesOthers: true });
+    const units = Object.keys(layout.nodesByUnit);
+    const failure = await findUnitFailure(cluster, environment, units, { includesOthers: true });
     if (failure?.hasGivenUp === true) throw failure.error;
     report(failure);
     await systemClock.sleep(watchIntervalMs, { signal });

@@ -131,7 +131,7 @@ export class ComposeOperator implements Operator {
     this.#unconfirmed.delete(node);
   }
 
-  /** See `FaultableService.skipRestartDelays`. */
+  /** See `ContainerObserver.skipRestartDelays`. */
   async skipRestartDelays(): Promise<boolean> {
     return this.#forgetRestarts(await this.#states.inspect(), delayedRestartsMin);
   }

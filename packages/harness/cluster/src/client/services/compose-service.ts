@@ -1,36 +1,45 @@
 // What a `CheckedService` knows only about the containers of a Compose project.
 import { listNodes } from '@corral/check/service';
-import type { CheckedService, Note } from '@corral/check/service';
+import type { ContainerObserver, Note, ServiceLayout } from '@corral/check/service';
 import { listDependencies } from '../../model/plan/compose-order.js';
+import type { Environment } from '../../model/runtime/provider.js';
 import { listServerNodes } from './compose-connections.js';
 import { ComposeData } from './compose-data.js';
 import { confirmUnhealthy } from './compose-health.js';
-import type { ComposeOperator } from './compose-operator.js';
-import type { ComposeStates } from './compose-states.js';
+import { ComposeOperator } from './compose-operator.js';
+import { ComposeStates } from './compose-states.js';
 import type { HostCluster } from './service-cluster.js';
 
-export function toComposeService(
+type ComposeProject = {
+  readonly layout: ServiceLayout;
+  readonly operator: ComposeOperator;
+  readonly containers: ContainerObserver;
+  /** Describes the containers that have completed after a fault, or are unhealthy. */
+  findClues(): Promise<readonly string[]>;
+};
+
+export function openComposeProject(
   cluster: HostCluster,
-  service: CheckedService,
-  states: ComposeStates,
-  operator: ComposeOperator,
-): CheckedService {
-  const services = service.layout.services.map((other) => {
-    const [node = ''] = other.nodes;
+  layout: ServiceLayout,
+  environment: Environment,
+  options: ConstructorParameters<typeof ComposeOperator>[3],
+): ComposeProject {
+  const states = new ComposeStates(cluster, layout, environment);
+  const operator = new ComposeOperator(cluster, layout, states, options);
+  const services = layout.services.map((service) => {
+    const [node = ''] = service.nodes;
     const dependencies = listDependencies(cluster.plan.nodes, node).map((use) => use.node);
-    return { ...other, hasRestartPolicy: states.hasRestartPolicy(node), dependencies };
+    return { ...service, hasRestartPolicy: states.hasRestartPolicy(node), dependencies };
   });
   const data = new ComposeData(cluster);
-  return {
-    ...service,
-    layout: { ...service.layout, services },
+  const containers: ContainerObserver = {
     listJobs: () => states.listJobs(),
     listServerNodes: () =>
       listServerNodes(
         cluster,
         listNodes(services).filter((node) => !states.isJob(node)),
       ),
-    listDataNodes: () => data.listDataNodes(service.layout.diskTargets),
+    listDataNodes: () => data.listDataNodes(layout.diskTargets),
     listPowerSets: () => data.listPowerSets(),
     requireRoom: () => data.requireRoom(),
     endRound: () => operator.endRound(),
@@ -40,22 +49,22 @@ export function toComposeService(
       const waits = nodes.map((node) => confirmUnhealthy(cluster, node, withinMs, signal));
       return (await Promise.all(waits)).flat();
     },
-    async findClues(since) {
-      const unhealthy = [...(await states.inspect())].filter(
-        ([, { health }]) => health === 'unhealthy',
-      );
-      return [
-        ...(await Promise.all(states.lateJobs.map((node) => states.describeExit(node)))),
-        ...unhealthy.map(([node]) => `${node} is unhealthy`),
-        ...((await service.findClues?.(since)) ?? []),
-      ];
-    },
     listNotes: () => [
       ...toNote('operator-start', [...operator.startedNodes]),
       ...toNote('completed', states.lateJobs),
       ...(cluster.plan.compose?.warnings ?? []).map((text): Note => ({ kind: 'warning', text })),
     ],
   };
+  const findClues = async (): Promise<readonly string[]> => {
+    const unhealthy = [...(await states.inspect())].filter(
+      ([, { health }]) => health === 'unhealthy',
+    );
+    return [
+      ...(await Promise.all(states.lateJobs.map((node) => states.describeExit(node)))),
+      ...unhealthy.map(([node]) => `${node} is unhealthy`),
+    ];
+  };
+  return { layout: { ...layout, services }, operator, containers, findClues };
 }
 
 function toNote(kind: 'operator-start' | 'completed', names: readonly string[]): readonly Note[] {

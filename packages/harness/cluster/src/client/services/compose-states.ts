@@ -3,9 +3,10 @@ import type { ServiceLayout } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import { hasRestartPolicy } from '../../model/plan/compose-restart.js';
+import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import type { HostCluster } from './service-cluster.js';
-import type { ServiceLogs } from './service-logs.js';
+import { readLastExit } from './service-logs.js';
 import { failTo } from './service-recovery.js';
 
 export class ComposeStates {
@@ -13,7 +14,7 @@ export class ComposeStates {
   lastSeen: ReadonlyMap<string, UserUnit> = new Map();
   readonly #cluster: HostCluster;
   readonly #layout: ServiceLayout;
-  readonly #logs: ServiceLogs;
+  readonly #environment: Environment;
   /** The nodes whose containers have exited with 0, and were not restarted. */
   readonly #completed = new Set<string>();
   /** The states just before the first fault. Undefined until that fault. */
@@ -21,8 +22,8 @@ export class ComposeStates {
   /** The query in progress. It runs a command on every node, so concurrent callers share it. */
   #query: Promise<readonly NodeStatus[]> | undefined;
 
-  constructor(cluster: HostCluster, layout: ServiceLayout, logs: ServiceLogs) {
-    this.#logs = logs;
+  constructor(cluster: HostCluster, layout: ServiceLayout, environment: Environment) {
+    this.#environment = environment;
     this.#cluster = cluster;
     this.#layout = layout;
   }
@@ -95,7 +96,8 @@ export class ComposeStates {
 
   /** Describes a container that has exited, and that stays down. */
   async describeExit(node: string): Promise<string> {
-    const { code, log } = await this.#logs.readExit(node, this.getContainer(node).unit);
+    const { unit } = this.getContainer(node);
+    const { code, log } = await readLastExit(this.#cluster, this.#environment, node, unit);
     const reason =
       code !== 0 && this.hasRestartPolicy(node)
         ? 'its "restart" policy has used up its attempts'

@@ -16,62 +16,53 @@ const systemdPattern = /^\S+ systemd\[1\]: /;
 /** The time, and the program with its process ID. */
 const prefixPattern = /^\S+ \S+: /;
 
-export class ServiceLogs {
-  readonly #cluster: HostCluster;
-  readonly #layout: ServiceLayout;
-  readonly #environment: Environment;
+/** Returns the code of the unit's last exit, and the end of its log. */
+export async function readLastExit(
+  cluster: HostCluster,
+  environment: Environment,
+  node: string,
+  unit: string,
+): Promise<{ readonly code: number; readonly log: string }> {
+  const lines = await (await accessNode(cluster, environment, node)).lastLines(unit, exitLogLines);
+  const status = lines.findLast((line) =>
+    /Main process exited|Deactivated successfully/.test(line),
+  );
+  const code = Number(/status=(\d+)/.exec(status ?? '')?.[1] ?? 0);
+  const log = escapeControls(summarizeError(toMessages(lines).slice(-quotedLinesMax).join('\n')));
+  return { code, log };
+}
 
-  constructor(cluster: HostCluster, layout: ServiceLayout, environment: Environment) {
-    this.#cluster = cluster;
-    this.#layout = layout;
-    this.#environment = environment;
-  }
-
-  /** Returns the code of the unit's last exit, and the end of its log. */
-  async readExit(
-    node: string,
-    unit: string,
-  ): Promise<{ readonly code: number; readonly log: string }> {
-    const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
-    const status = lines.findLast((line) =>
-      /Main process exited|Deactivated successfully/.test(line),
-    );
-    const code = Number(/status=(\d+)/.exec(status ?? '')?.[1] ?? 0);
-    const log = escapeControls(summarizeError(toMessages(lines).slice(-quotedLinesMax).join('\n')));
-    return { code, log };
-  }
-
-  /** Returns the last error that each service has logged since `since`, the newest first. */
-  async listErrors(since: number): Promise<readonly string[]> {
-    const from = new Date(systemClock.wallTime() - (systemClock.now() - since)).toISOString();
-    const searches = this.#layout.services.map(async ({ unit, nodes }) => {
-      const errors = nodes.map(async (node) => {
-        const log = (await this.#access(node)).log({ unit, since: from, follow: false });
-        const lines = await log.more().finally(() => log.close());
-        return lines
-          .filter(({ time }) => time >= from)
-          .flatMap(({ time, text: line }) =>
-            toMessages([line]).map((text) => ({ node, time, text })),
-          )
-          .filter(({ text }) => errorPattern.test(text))
-          .slice(-1);
-      });
-      return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
+/** Returns the last error that each service has logged since `since`, the newest first. */
+export async function listLoggedErrors(
+  cluster: HostCluster,
+  environment: Environment,
+  { services }: ServiceLayout,
+  since: number,
+): Promise<readonly string[]> {
+  const from = new Date(systemClock.wallTime() - (systemClock.now() - since)).toISOString();
+  const searches = services.map(async ({ unit, nodes }) => {
+    const errors = nodes.map(async (node) => {
+      const access = await accessNode(cluster, environment, node);
+      const log = access.log({ unit, since: from, follow: false });
+      const lines = await log.more().finally(() => log.close());
+      return lines
+        .filter(({ time }) => time >= from)
+        .flatMap(({ time, text: line }) => toMessages([line]).map((text) => ({ node, time, text })))
+        .filter(({ text }) => errorPattern.test(text))
+        .slice(-1);
     });
-    return newestFirst((await Promise.all(searches)).flat())
-      .slice(0, errorsMax)
-      .map(
-        ({ node, text }) =>
-          `${node} logged: ${escapeControls(truncateAtWord(text.trim(), errorLengthMax))}`,
-      );
-  }
-
-  async #access(node: string) {
-    return this.#cluster.access(
-      await this.#cluster.resolve(node, { units: false }),
-      this.#environment,
+    return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
+  });
+  return newestFirst((await Promise.all(searches)).flat())
+    .slice(0, errorsMax)
+    .map(
+      ({ node, text }) =>
+        `${node} logged: ${escapeControls(truncateAtWord(text.trim(), errorLengthMax))}`,
     );
-  }
+}
+
+export async function accessNode(cluster: HostCluster, environment: Environment, node: string) {
+  return cluster.access(await cluster.resolve(node, { units: false }), environment);
 }
 
 function newestFirst<T extends { readonly time: string }>(lines: readonly T[]): readonly T[] {

@@ -6,6 +6,7 @@ import type { ServiceLayout, UnitExit } from '@corral/check/service';
 import { systemClock } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { HostCluster } from './service-cluster.js';
+import { accessNode } from './service-logs.js';
 
 /** A period of wall time in which a fault ended one unit of a node, or all of them. */
 type Kill = {
@@ -53,8 +54,7 @@ export class UnitExitReader {
 
   /** Returns the exits on the node since the last call. */
   async read(node: string): Promise<readonly UnitExit[]> {
-    const status = await this.#cluster.resolve(node, { units: false });
-    const access = this.#cluster.access(status, this.#environment);
+    const access = await accessNode(this.#cluster, this.#environment, node);
     const exits: UnitExit[] = [];
     for (const unit of listWatchedUnits(this.#layout, node)) {
       const key = `${node} ${unit}`;

@@ -138,7 +138,7 @@ it.for(['always', 'unless-stopped', 'on-failure:3'])(
     await service.heal(await inject({ kind: 'power-loss', node: 'web,db' }));
 
     expect(events).toEqual(['heal']);
-    expect(service.listNotes?.()).toEqual([{ kind: 'operator-start', names: ['db'] }]);
+    expect(service.listNotes()).toEqual([{ kind: 'operator-start', names: ['db'] }]);
   },
 );
 
@@ -185,7 +185,7 @@ it('forgets the restarts of earlier rounds, and those before a kill', async () =
   await inject({ kind: 'pause', node: 'db' });
   expect(resets).toEqual([]);
 
-  service.endRound?.();
+  service.endRound();
   await inject({ kind: 'kill', node: 'db', unit: 'db.service' });
 
   expect(resets).toEqual(['web', 'db']);
@@ -195,11 +195,11 @@ it('skips the restart delay only of a container that has kept exiting, and has n
   const { service, resets, unitOf } = await openProject();
   unitOf('db').restarts = 1;
   Object.assign(unitOf('seed'), { state: 'failed', restarts: 10 });
-  expect(await service.skipRestartDelays?.()).toBe(false);
+  expect(await service.skipRestartDelays()).toBe(false);
 
   Object.assign(unitOf('web'), { state: 'restarting', restarts: 9 });
 
-  expect([await service.skipRestartDelays?.(), resets]).toEqual([true, ['web']]);
+  expect([await service.skipRestartDelays(), resets]).toEqual([true, ['web']]);
 });
 
 it('counts a kill between two runs of a container only if its policy restarts it', async () => {
@@ -236,7 +236,7 @@ it.for([
   async ([, first, next, streak, expected]) => {
     const { cluster, service, inject, clock, unitOf } = await openProject();
     unitOf('seed').health = 'unhealthy';
-    expect(await service.findUnhealthy?.(0)).toEqual([]);
+    expect(await service.findUnhealthy(0)).toEqual([]);
     await inject({ kind: 'pause', node: 'db' });
     unitOf('web').health = 'unhealthy';
     cluster.exec = () => {
@@ -254,7 +254,7 @@ it.for([
       });
     };
 
-    const problems = service.findUnhealthy?.(5_000);
+    const problems = service.findUnhealthy(5_000);
     await clock.advance(31_000);
 
     expect(await problems).toEqual(expected);
@@ -286,7 +286,7 @@ it('starts a container again only in the round that has stopped it, and otherwis
 
   unitOf('seed').state = 'failed';
   expect(await service.restoreUnit('seed', 0)).toBeUndefined();
-  service.endRound?.();
+  service.endRound();
   await service.heal(await inject({ kind: 'pause', node: 'seed' }));
   unitOf('seed').state = 'failed';
 
@@ -307,11 +307,11 @@ it.for(['0 errors; connection closed', '[ERROR] connection lost', 'done'])(
       logs[node] = [`${node}[1]: ${line}`];
       unitOf(node).state = 'completed';
       expect(await service.restoreUnit(node, 0)).toBeUndefined();
-      service.endRound?.();
+      service.endRound();
     }
 
-    expect(await service.listJobs?.()).toEqual(['web', 'api-1', 'seed']);
-    expect(service.listNotes?.()).toEqual([{ kind: 'completed', names: ['api-1', 'seed'] }]);
+    expect(await service.listJobs()).toEqual(['web', 'api-1', 'seed']);
+    expect(service.listNotes()).toEqual([{ kind: 'completed', names: ['api-1', 'seed'] }]);
     expect(events).toEqual(['heal']);
   },
 );
@@ -337,7 +337,7 @@ it('points to an unhealthy service, and to the last error of each service', asyn
     'systemd[1]: Failed with result',
   ];
 
-  expect(await service.findClues?.(0)).toEqual([
+  expect(await service.findClues(0)).toEqual([
     'seed is unhealthy',
     'web logged: Error: last',
     'db logged: FATAL: starting up',
@@ -349,11 +349,11 @@ it('quotes no error from before the round as a clue', async () => {
   logs['web'] = ['web[1]: Error: old'];
 
   // The lines of the log are dated 2999.
-  expect(await service.findClues?.(Date.UTC(3000))).toEqual([]);
+  expect(await service.findClues(Date.UTC(3000))).toEqual([]);
 });
 
 it('counts a service as having data only if it has written to its volume', async () => {
-  expect(await (await openProject()).service.listDataNodes?.()).toEqual(['db']);
+  expect(await (await openProject()).service.listDataNodes()).toEqual(['db']);
 });
 
 it('gives the client the largest group, or in a tie one that it can reach, preferably with a volume', () => {
@@ -385,7 +385,7 @@ it('waits for a dependency in each round that stops it, and in no other', async 
     const restored = Promise.all(['web', 'db'].map((node) => service.restoreUnit(node, 60_000)));
     await clock.advance(10_000);
     await restored;
-    service.endRound?.();
+    service.endRound();
 
     expect(events.splice(0).map((event) => event.replace(/\.\d+$/, ''))).toEqual(
       nodes.includes('db')
@@ -433,9 +433,9 @@ it('reports a container that it has started, and that does not stay up', async (
 
 it('adds a service that writes its first file late to those with data, and forgets none', async () => {
   const { cluster, service } = await openProject();
-  await service.listDataNodes?.();
+  await service.listDataNodes();
   cluster.exec = (node) =>
     Promise.resolve({ code: 0, stdout: node === 'web' ? 'file' : '', stderr: '' });
 
-  expect(await service.listDataNodes?.()).toEqual(['web', 'db']);
+  expect(await service.listDataNodes()).toEqual(['web', 'db']);
 });
