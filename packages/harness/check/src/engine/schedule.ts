@@ -1,6 +1,6 @@
 // The schedule of a check's faults. It is plain JSON, so that a check can save, reduce and replay it.
 import { allCheckFaultKinds, isNodeKind } from '../faults.js';
-import type { CheckFaultKind, Fault, NodeFaultKind } from '../faults.js';
+import type { CheckFaultKind, Fault, FaultSpec, NodeFaultKind } from '../faults.js';
 
 export type ScheduledKind = CheckFaultKind | 'kill-unit' | 'corrupt' | 'ip-change';
 
@@ -106,6 +106,11 @@ export function hitsNodes(kind: ScheduledKind): kind is NodeFaultKind | 'kill-un
 
 export function endsProcesses({ kind }: { readonly kind: string }): boolean {
   return ['kill', 'kill-unit', 'stop', 'power-loss', 'corrupt', 'ip-change'].includes(kind);
+}
+
+/** Lists the nodes on which the fault ends one unit's processes, or all processes. */
+export function listStoppedNodes(spec: FaultSpec): readonly string[] {
+  return endsProcesses(spec) && 'node' in spec ? spec.node.split(',') : [];
 }
 
 export function isInstant({ kind }: ScheduledFault): boolean {

@@ -1,5 +1,6 @@
 // Fault schedules and checks for the user's service, for Corral's other packages.
 export { listUnitsOn, needsDisk } from '../engine/layout.js';
+export { listStoppedNodes } from '../engine/schedule.js';
 export { eventually, openScope, unlessAborted } from '../waits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
 export { bypassSubject } from '../service/bypass-detector.js';
@@ -15,7 +16,6 @@ export type { RunningWorkload } from '../workload/service-workload.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
 export { describeSlowness, measureCpuShare } from '../service/slow-service.js';
-export { listStoppedNodes } from '../service/stopped-nodes.js';
 export { listGroups, listNodes, listWatchedUnits, markGuessedGroups } from '../service/project.js';
 export type { Service } from '../service/project.js';
 export { summarizeError } from '../service/error-summary.js';

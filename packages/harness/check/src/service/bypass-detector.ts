@@ -1,13 +1,13 @@
 // Detects clients that bypass the service: no write can be acknowledged while all of the user's nodes are down.
 // A node counts as down only from the end of a crash's injection to the start of its healing.
 import { pluralize, systemClock } from '@corral/kit';
+import { listStoppedNodes } from '../engine/schedule.js';
 import type { FaultInjector } from '../engine/target.js';
 import type { FaultRecord } from '../faults.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
 import { isProgress, listEndedSince, listSentSince, nameRequests } from '../workload/traffic.js';
 import type { Clients } from '../workload/traffic.js';
-import { listStoppedNodes } from './stopped-nodes.js';
 
 export const bypassSubject = 'the service itself';
 const remedy =

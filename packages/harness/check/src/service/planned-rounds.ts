@@ -2,8 +2,10 @@
 import { nameRound } from '../engine/coverage.js';
 import { narrowLayout } from '../engine/layout.js';
 import type { Round } from '../engine/schedule.js';
+import { toLimit } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
 import { listEarlyStarts } from './early-start.js';
-import { listAvailableKinds } from './fault-kinds.js';
+import { explainExcluded, listAvailableKinds, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import { listCrashesOfAll, listSituations } from './group-rounds.js';
 import type { PrimaryKnowledge } from './group-rounds.js';
@@ -79,7 +81,7 @@ export function listIpChanges(facts: ProjectFacts): readonly Round[] {
 }
 
 /** A `depends_on` adds a service to those that were seen to be connected to. Either of two replicas may open their connection. */
-export function isServer({ group }: Service, { layout, serverNodes }: ProjectFacts): boolean {
+function isServer({ group }: Service, { layout, serverNodes }: ProjectFacts): boolean {
   if (serverNodes === undefined) return true;
   const used = [
     ...serverNodes,
@@ -87,6 +89,29 @@ export function isServer({ group }: Service, { layout, serverNodes }: ProjectFac
   ];
   const replicas = listNodes(layout.services.filter((other) => other.group === group));
   return replicas.some((node) => used.includes(node));
+}
+
+/** Lists the faults and services that the plan leaves out. */
+export function listPlanGaps(
+  facts: ProjectFacts,
+  requested: readonly ServiceFaultKind[],
+): readonly Gap[] {
+  const { layout, kinds } = facts;
+  const diskless = layout.targets.filter((node) => !layout.diskTargets.includes(node));
+  const unused = listTargetServices(layout).filter((service) => !isServer(service, facts));
+  return serviceFaultKinds.flatMap((kind): Gap | readonly Gap[] => {
+    if (!requested.includes(kind))
+      return { kind: 'left-out', subject: kind, reason: 'not requested' };
+    if (!kinds.includes(kind))
+      return toLimit(kind, explainExcluded(kind, layout) ?? 'every target has completed');
+    if (kind === 'ip-change')
+      return unused.map(({ name }) =>
+        toLimit(`${kind} ${name}`, 'no other container connects to it'),
+      );
+    return (kind === 'power-loss' || kind === 'disk') && diskless.length > 0
+      ? toLimit(`${kind} on ${diskless.join(' or ')}`, 'no disk')
+      : [];
+  });
 }
 
 function listGroupSituations(

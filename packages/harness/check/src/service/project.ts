@@ -1,4 +1,5 @@
 // The services of the user's project, their groups of replicas, and the nodes that the clients use.
+import { narrowLayout } from '../engine/layout.js';
 import type { Layout } from '../engine/layout.js';
 
 /** A Compose service or a unit that keeps running. */
@@ -87,13 +88,8 @@ export function sharesNodes({ services }: ServiceLayout, service: Service): bool
 /** Returns the layout without the nodes whose one-shot jobs have completed. */
 export function withoutJobs(layout: ServiceLayout, jobs: readonly string[]): ServiceLayout {
   const isLasting = (node: string): boolean => !jobs.includes(node);
-  const units = Object.entries(layout.nodesByUnit).filter(([, nodes]) => nodes.some(isLasting));
   return {
-    ...layout,
-    nodesByUnit: Object.fromEntries(units.map(([unit, nodes]) => [unit, nodes.filter(isLasting)])),
-    targets: layout.targets.filter(isLasting),
-    diskTargets: layout.diskTargets.filter(isLasting),
-    others: [...layout.others, ...layout.targets.filter((node) => !isLasting(node))],
+    ...narrowLayout(layout, layout.targets.filter(isLasting)),
     services: layout.services
       .map((service) => ({ ...service, nodes: service.nodes.filter(isLasting) }))
       .filter(({ nodes }) => nodes.length > 0),

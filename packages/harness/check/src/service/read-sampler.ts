@@ -5,7 +5,7 @@ import { hold } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
-import { isAcknowledgedWrite } from '../workload/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../workload/traffic.js';
 
 export type ReadSample = {
   readonly invokedAt: number;
@@ -17,17 +17,35 @@ export type ReadSample = {
 const intervalMs = 200;
 /** The pause after a read is this many times as long as the read, so that a large set does not occupy the service. */
 const idleFactor = 4;
+/** A write that is unreadable for this long is waiting in a queue. */
+const queuedMs = 2_000;
 
 export class ReadSampler implements AsyncDisposable {
   /** Starts with the first read that succeeded. It stays empty without a repeatable read of a set. */
   readonly samples: ReadSample[] = [];
+  readonly #workloads: readonly RunningWorkload[];
   readonly #stopped = new AbortController();
   readonly #running: Promise<unknown>;
 
   constructor(workloads: readonly RunningWorkload[]) {
+    this.#workloads = workloads;
     const workload = workloads.find((candidate) => candidate[probe].readSet !== undefined);
     // The next verification reports a client that breaks the protocol.
     this.#running = Promise.resolve(workload && this.#run(workload)).catch(() => undefined);
+  }
+
+  /** Whether all writes since `time` were acknowledged, although they may not have been processed yet. */
+  hasQueuedWrites(time: number): boolean {
+    const areAcknowledged = listSentSince(this.#workloads, time).every(
+      (request) =>
+        hasSucceeded(request) && (request.returnedAt ?? Infinity) - request.invokedAt < queuedMs,
+    );
+    const isReadBehind = this.samples.some(
+      ({ invokedAt, returnedAt, currentAsOf = -Infinity }) =>
+        invokedAt >= time && returnedAt - currentAsOf >= queuedMs,
+    );
+    // Without samples, any write that succeeds while a service is paused may be in a queue.
+    return areAcknowledged && (isReadBehind || this.samples.length === 0);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

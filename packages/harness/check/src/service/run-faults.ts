@@ -17,14 +17,15 @@ import type { ServiceFaultKind } from './fault-kinds.js';
 import { FaultPlan } from './fault-plan.js';
 import type { PlanOptions } from './fault-plan.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
-import { ProjectRun } from './project-run.js';
-import type { ProjectSummary } from './project-run.js';
 import { ServiceTarget } from './service-target.js';
 import type { TargetOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
 import { listTrafficGaps } from './traffic-gaps.js';
 import type { Gap, Note } from '../report/facts.js';
 import type { FaultableService } from './checked-service.js';
+import { summarizeProject } from './project-summary.js';
+import type { ProjectSummary } from './project-summary.js';
+import { ReadSampler } from './read-sampler.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -96,9 +97,16 @@ export function prepareFaults(
       return { writers, primaries: await target.findPrimaries(layout.targets) };
     };
     const { writers, primaries } = await observe();
-    await using project = new ProjectRun(service, target, { writers, primaries });
+    await using sampler = new ReadSampler(target.clients);
+    target.verifiesEveryRound = true;
     const planOptions = { ...options, kinds, corruptFiles, servingSince };
-    const plan = new FaultPlan(layout, planOptions, project.observer);
+    const plan = new FaultPlan(layout, planOptions, {
+      primaries,
+      hasNoPrimary,
+      service,
+      hasQueuedWrites: (time) => layout.isProbed !== true && sampler.hasQueuedWrites(time),
+      onRandomRounds: () => (target.verifiesEveryRound = false),
+    });
     const needsBaseline = (isGenerated || schedule !== undefined) && !target.isAnomalous;
     // Whatever delays the first fault also prolongs the rest after each restart, so these run at once.
     const baselineError = await Promise.all([
@@ -122,52 +130,63 @@ export function prepareFaults(
     if (runError === undefined && !target.isAnomalous)
       runError = await target.confirmRecovery().then(() => undefined, asClusterError);
     const hasAnomaly = target.isAnomalous;
-    const hasFailed = runError !== undefined || hasAnomaly;
     await target.updateExits();
     const ending = { ...run, hasAnomaly, runError };
-    const isShort = run.gaps.some(({ kind }) => kind === 'out-of-time');
-    const endReason = isShort ? tooShortReason : 'no requested fault applies to it';
-    const summary = await project.summarize(ending, schedule === undefined ? endReason : undefined);
-    const omitted = service.userUnits.filter(
-      (unit) => !(unit in layout.nodesByUnit) && !summary.jobs.some((job) => job.unit === unit),
-    );
-    const gaps = [
-      ...omitted.map((subject): Gap => ({
-        kind: 'left-out',
-        subject,
-        reason: 'not among the checked units',
-      })),
-      ...run.gaps,
-      ...target.gaps,
-      ...target.bypassDetector.listGaps(isGenerated && !hasFailed),
-      // A failure cuts the traffic short, so advice on the traffic would mislead.
-      ...(hasFailed ? [] : listTrafficGaps(target.clients, run.injected)),
-    ];
+    const project = summarizeProject(ending, target, {
+      jobNodes: await service.listJobs().catch(() => []),
+      endReason: schedule === undefined ? explainEnd(run) : 'not in the schedule',
+      operations: target.clients
+        .flatMap(({ history }) => history.operations)
+        .sort((a, b) => (a.returnedAt ?? 0) - (b.returnedAt ?? 0)),
+      samples: sampler.samples,
+      exits: target.exits.all,
+      hasRejectingNodes: writers.length > 0 && writers.length < layout.clientNodes.length,
+    });
     const { isRecovered, isAnomalyNew, usesNodes, lateWriteMs } = target;
-    return {
-      ...ending,
-      gaps,
-      notes: await listNotes(service, target, ending, summary),
-      project: summary,
-      isRecovered,
-      isAnomalyNew,
-      usesNodes,
-      lateWriteMs,
-    };
+    const finished = { ...ending, project, isRecovered, isAnomalyNew, usesNodes, lateWriteMs };
+    const gaps = listGaps(service, target, finished, isGenerated);
+    return { ...finished, gaps, notes: await listNotes(service, target, finished) };
   };
+}
+
+/** Says why a generated schedule had no more rounds. */
+function explainEnd({ gaps }: RoundsRun): string {
+  const isShort = gaps.some(({ kind }) => kind === 'out-of-time');
+  return isShort ? tooShortReason : 'no requested fault applies to it';
+}
+
+function listGaps(
+  { userUnits }: FaultableService,
+  target: ServiceTarget,
+  { gaps, injected, hasAnomaly, runError, project }: Omit<FaultRun, 'notes'>,
+  isGenerated: boolean,
+): readonly Gap[] {
+  const hasFailed = runError !== undefined || hasAnomaly;
+  const omitted = userUnits.filter(
+    (unit) =>
+      !(unit in target.layout.nodesByUnit) && !project.jobs.some((job) => job.unit === unit),
+  );
+  const reason = 'not among the checked units';
+  return [
+    ...omitted.map((subject): Gap => ({ kind: 'left-out', subject, reason })),
+    ...gaps,
+    ...target.gaps,
+    ...target.bypassDetector.listGaps(isGenerated && !hasFailed),
+    // A failure cuts the traffic short, so advice on the traffic would mislead.
+    ...(hasFailed ? [] : listTrafficGaps(target.clients, injected)),
+  ];
 }
 
 async function listNotes(
   service: FaultableService,
   { exits, manualRecoveries }: ServiceTarget,
-  { periods, faults, hasAnomaly, runError }: RoundsRun,
-  { untouched }: ProjectSummary,
+  { periods, faults, hasAnomaly, runError, project }: Omit<FaultRun, 'notes'>,
 ): Promise<readonly Note[]> {
   const hasFinding = hasAnomaly || runError?.code === 'E_TIMEOUT';
   const clues = hasFinding
     ? await service.findClues(periods.at(-1)?.from ?? 0).catch(() => [])
     : [];
-  const names = Object.keys(faults).length === 0 ? [] : untouched.map(({ name }) => name);
+  const names = Object.keys(faults).length === 0 ? [] : project.untouched.map(({ name }) => name);
   return [
     ...exits.describe(periods).map((text): Note => ({ kind: 'unexpected-exit', text })),
     ...manualRecoveries.map(({ at, after }): Note => ({

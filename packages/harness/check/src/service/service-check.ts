@@ -27,10 +27,10 @@ import {
 import type { Evaluation, FinishedRun } from './evaluate-run.js';
 import type { ComposeContainers } from './new-address.js';
 import { waitForWrites } from './overtime.js';
-import { markIndependentServices } from './probe-dependencies.js';
 import { ProbeSource } from './probe-source.js';
 import type { ProbeSourceOptions } from './probe-source.js';
 import { ProblemMonitor } from './problem-monitor.js';
+import { markIndependentServices } from './project-summary.js';
 import { hasOtherServices } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { waitForRecovery } from './recovery-wait.js';

@@ -1,8 +1,8 @@
 // Tests which services the table of a check with probes calls independent.
 import { expect, it } from 'vitest';
 import type { FaultRow } from '../../src/report/fault-table.js';
-import { markIndependentServices } from '../../src/service/probe-dependencies.js';
-import type { ProjectSummary } from '../../src/service/project-run.js';
+import { markIndependentServices } from '../../src/service/project-summary.js';
+import type { ProjectSummary } from '../../src/service/project-summary.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
 it.for([

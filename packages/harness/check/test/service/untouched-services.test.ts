@@ -1,7 +1,7 @@
 // Tests that a fault of one service or replica does not count for a similar one.
 import { expect, it } from 'vitest';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
-import { listUntouchedServices } from '../../src/service/coverage.js';
+import { listUntouchedServices } from '../../src/service/project-summary.js';
 import { toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
