@@ -1,5 +1,6 @@
 // The user's client program as the source of a check's requests.
 import { ClusterError, errorMessage } from '@corral/kit';
+import { evaluateHistory } from '../report/report.js';
 import type { CheckedService, UnitFailure } from './checked-service.js';
 import { ClientErrors } from './client-errors.js';
 import { ClientPool } from './client-pool.js';
@@ -8,6 +9,7 @@ import type { ClientTrial } from './client-trial.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ServiceWorkloadName } from './client-workload.js';
 import { hasGuessedReplicas, hasOtherServices } from './project.js';
+import type { ServiceLayout } from './project.js';
 import { describeSlowness } from './slow-service.js';
 import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
@@ -21,7 +23,9 @@ export type ClientSourceOptions = {
 };
 
 export class ClientSource implements WorkloadSource {
-  readonly nodes: readonly string[];
+  readonly layout: ServiceLayout;
+  readonly firstSuccess = 'the first acknowledged write';
+  readonly evaluate = evaluateHistory;
   readonly errors: ClientErrors;
   readonly broken: AbortSignal;
   readonly #service: CheckedService;
@@ -31,9 +35,9 @@ export class ClientSource implements WorkloadSource {
   constructor(service: CheckedService, options: SourceOptions & ClientSourceOptions) {
     this.#service = service;
     this.#options = options;
-    this.nodes = service.layout.clientNodes;
+    this.layout = service.layout;
     this.#pool = new ClientPool(options.client, service.addresses, {
-      clientsPerNode: Math.ceil(options.clients / this.nodes.length),
+      clientsPerNode: Math.ceil(options.clients / this.layout.clientNodes.length),
       firstStartMs: options.withinMs / 2,
       trial: options.trial,
       nodeAddresses: service.nodeAddresses,
@@ -47,8 +51,8 @@ export class ClientSource implements WorkloadSource {
   }
 
   async prepare(signal: AbortSignal): Promise<PreparedWorkload> {
-    const { nodes } = this;
-    const { layout } = this.#service;
+    const { layout } = this;
+    const { clientNodes: nodes } = layout;
     const { clients, rate, timeoutMs, needsEmptyService = false } = this.#options;
     const prepared = await prepareWorkload(this.errors, {
       ...this.#options,
@@ -87,6 +91,16 @@ export class ClientSource implements WorkloadSource {
         'increase --recovery-time if the service or the client is slow to start, or --request-timeout if a request is slow',
       ],
     });
+  }
+
+  describeBaseline(writers: readonly string[], primaries: readonly string[]): string {
+    const { layout } = this;
+    const isProject = hasOtherServices(layout);
+    const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
+    const text = `${isProject ? 'the application' : layout.unit} accepts writes${via}`;
+    if (isProject && (primaries.length === 0 || layout.targets.length === 1)) return text;
+    if (primaries.length === 0) return `${text} · no primary is known`;
+    return `${text} · ${primaries.length === 1 ? 'primary' : 'primaries'} ${primaries.join(' ')}`;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,31 +1,22 @@
 // Evaluates the history of a check of the user's service, and finds what its report says besides the verdict.
 import type { History, Operation, SetVerdict } from '@corral/history-checker';
 import { hasErrorCode } from '@corral/kit';
-import type { ClusterError } from '@corral/kit';
 import { shiftToZero } from '../check/histories.js';
-import { evaluateHistory } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
-import { finalConfirmationMs } from '../workload/final-set.js';
-import { confirmationMs } from '../workload/set-anomalies.js';
 import { hasSucceeded, isAcknowledgedWrite } from '../workload/traffic.js';
+import { isApplication } from './project.js';
 import type { Service } from './project.js';
 import type { FaultRun } from './run-faults.js';
+import type { WorkloadSource } from './workload-source.js';
 
-export type Evaluation = Pick<EvaluatedRun, 'anomalies' | 'anomalyAt'> & {
+export type Evaluation = Pick<EvaluatedRun, 'anomalies' | 'anomalyAt' | 'isLastRoundSuspected'> & {
   /** Its times are relative to the first request or event. */
   readonly history: History;
   /** The time 0 of `history`, in the time of `periods`. */
   readonly historyOrigin: number;
   readonly result: CheckResult;
-};
-
-type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> & {
-  /** Whether an acknowledged write may wait in a queue, which a later round can lose. */
-  readonly mayHaveQueue: boolean;
-  /** How long no missing write had arrived when the check gave up on the lost ones. */
-  readonly lateWriteMs: number;
   /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
   readonly stalledWrites: number | undefined;
   /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
@@ -33,14 +24,55 @@ type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> &
 };
 
 export type FinishedRun = FaultRun &
-  Evaluation &
-  AnomalyDetails & { readonly tookMs: number; readonly clientCrashes: number };
+  Evaluation & { readonly tookMs: number; readonly clientCrashes: number };
 
 type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
 
 /** A recovery has ten writes, some of which may have been sent during the fault. */
 const stalledWritesMin = 5;
 const shortRecoveryMsMin = 15_000;
+
+/** `recoveryMs` is the full recovery time, which some reruns do not use. */
+export function evaluateRun(
+  run: FaultRun,
+  source: WorkloadSource,
+  requests: History,
+  recoveryMs: number,
+): Evaluation {
+  const { hasAnomaly, runError } = run;
+  const { layout } = source;
+  const recorded = run.usesNodes ? requests : withoutNodes(requests);
+  const history = shiftToZero(
+    isApplication(layout) ? withServiceLanes(recorded, layout.services) : recorded,
+  );
+  const historyOrigin =
+    (recorded.operations[0]?.invokedAt ?? 0) - (history.operations[0]?.invokedAt ?? 0);
+  const result = source.evaluate(history);
+  const { set, lost, linearizable } = result;
+  const anomalies: Anomaly[] = [
+    ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
+  ];
+  if (linearizable.kind === 'violation') anomalies.unshift('not-linearizable');
+  if (hasErrorCode(runError, 'E_TIMEOUT')) anomalies.push('not-recovered');
+  const mayHaveQueue = run.lateWriteMs !== undefined;
+  const isEachRoundVerified = mayHaveQueue
+    ? run.isAnomalyNew
+    : history.operations.length <= shortHistoryMax;
+  // If every round was verified, the search for the smallest schedule starts with the last.
+  const evidence =
+    hasAnomaly && isEachRoundVerified ? undefined : findNearestOperation(history, result);
+  return {
+    history,
+    historyOrigin,
+    result,
+    anomalies,
+    anomalyAt: evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt,
+    isLastRoundSuspected:
+      mayHaveQueue && isEachRoundVerified && (hasAnomaly || runError !== undefined),
+    stalledWrites: countStalledWrites({ history, historyOrigin, result }, run.healedAt),
+    shortRecoveryMs: mayHaveQueue ? findShortRecoveryMs(run, anomalies[0], recoveryMs) : undefined,
+  };
+}
 
 export function listSilentNodes(
   { operations, set }: History,
@@ -54,29 +86,14 @@ export function listSilentNodes(
   return nodes.filter((node) => !successes.some((operation) => operation.node === node));
 }
 
-export function evaluate(
-  recorded: History,
-  runError: ClusterError | undefined,
-  check = evaluateHistory,
-): Evaluation {
-  const history = shiftToZero(recorded);
-  const result = check(history);
-  const { set, lost, linearizable } = result;
-  const anomalies: Anomaly[] = [
-    ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
-  ];
-  if (linearizable.kind === 'violation') anomalies.unshift('not-linearizable');
-  if (hasErrorCode(runError, 'E_TIMEOUT')) anomalies.push('not-recovered');
-  const evidence = findNearestOperation(history, result);
-  const anomalyAt =
-    evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt;
-  const historyOrigin =
-    (recorded.operations[0]?.invokedAt ?? 0) - (history.operations[0]?.invokedAt ?? 0);
-  return { history, historyOrigin, result, anomalies, anomalyAt };
+/** Removes the node from each request, for a client that may have sent it elsewhere. */
+function withoutNodes(history: History): History {
+  const operations = history.operations.map(({ node: _node, ...request }) => request);
+  return { ...history, operations };
 }
 
 /** Adds an event for each service, so that the timeline has its lane even if no fault has hit it. */
-export function withServiceLanes(history: History, services: readonly Service[]): History {
+function withServiceLanes(history: History, services: readonly Service[]): History {
   const at = history.operations[0]?.invokedAt ?? 0;
   const notes = services.map(
     ({ unit, nodes }) => ({ at, kind: 'note', text: `${unit} runs`, nodes }) as const,
@@ -84,36 +101,9 @@ export function withServiceLanes(history: History, services: readonly Service[])
   return { ...history, marks: [...notes, ...history.marks] };
 }
 
-/** Removes the node from each request, for a client that may have sent it elsewhere. */
-export function withoutNodes(history: History): History {
-  return {
-    ...history,
-    operations: history.operations.map(({ node: _node, ...request }) => request),
-  };
-}
-
-/** `recoveryMs` is the full recovery time, which some reruns do not use. */
-export function explainAnomaly(run: FaultRun & Evaluation, recoveryMs: number): AnomalyDetails {
-  const { hasAnomaly, runError, history } = run;
-  const mayHaveQueue = run.lateWriteMs !== undefined;
-  const isEachRoundVerified = mayHaveQueue
-    ? run.isAnomalyNew
-    : history.operations.length <= shortHistoryMax;
-  return {
-    // If every round was verified, the search for the smallest schedule starts with the last.
-    anomalyAt: hasAnomaly && isEachRoundVerified ? undefined : run.anomalyAt,
-    isLastRoundSuspected:
-      mayHaveQueue && isEachRoundVerified && (hasAnomaly || runError !== undefined),
-    mayHaveQueue,
-    lateWriteMs: run.lateWriteMs ?? (hasAnomaly ? confirmationMs : finalConfirmationMs),
-    stalledWrites: countStalledWrites(run, run.healedAt),
-    shortRecoveryMs: mayHaveQueue ? findShortRecoveryMs(run, recoveryMs) : undefined,
-  };
-}
-
 /** Counts the last acknowledged writes if all of them are lost, and enough were sent after the last fault. */
 function countStalledWrites(
-  { history, historyOrigin, result }: Evaluation,
+  { history, historyOrigin, result }: Pick<Evaluation, 'history' | 'historyOrigin' | 'result'>,
   healedAt: number,
 ): number | undefined {
   const lost = new Set(result.lost);
@@ -125,18 +115,12 @@ function countStalledWrites(
 
 /** Returns twice the longest recovery so far, if the failure has taken a wait that is much longer than that. */
 function findShortRecoveryMs(
-  {
-    anomalies,
-    runError,
-    periods,
-    project,
-    lateWriteMs,
-  }: Evaluation & Pick<FaultRun, 'runError' | 'periods' | 'project' | 'lateWriteMs'>,
+  { runError, periods, project, lateWriteMs }: FaultRun,
+  anomaly: Anomaly | undefined,
   recoveryMs: number,
 ): number | undefined {
   const hasWaited =
-    anomalies[0] === 'lost' ||
-    (anomalies[0] === 'not-recovered' && runError?.details['isFinal'] !== true);
+    anomaly === 'lost' || (anomaly === 'not-recovered' && runError?.details['isFinal'] !== true);
   const recoveries = [
     ...periods.slice(0, -1).map(({ to, healingAt = to }) => to - healingAt),
     ...project.table.map((row) => row.recoveryMs ?? 0),
@@ -145,7 +129,7 @@ function findShortRecoveryMs(
     shortRecoveryMsMin,
     2_000 * Math.ceil(Math.max(0, ...recoveries) / 1_000),
   );
-  const fullMs = (anomalies[0] === 'lost' ? lateWriteMs : undefined) ?? recoveryMs;
+  const fullMs = (anomaly === 'lost' ? lateWriteMs : undefined) ?? recoveryMs;
   return hasWaited && shortMs <= fullMs / 2 ? shortMs : undefined;
 }
 

@@ -1,11 +1,13 @@
 // Probes as the source of a check's requests. They check only that the application recovers.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import { evaluateProbes } from '../report/report.js';
 import { hold, openScope } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import type { CheckedService, UnitFailure } from './checked-service.js';
 import { StatusError, sendProbe } from './http-probe.js';
 import type { HttpProbe, ProbeEndpoint } from './http-probe.js';
 import { ProbeWorkload } from './probe-workload.js';
+import type { ServiceLayout } from './project.js';
 import { describeSlowness } from './slow-service.js';
 import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
@@ -27,7 +29,9 @@ const retryMs = 250;
 const hostRejections = [400, 403, 421];
 
 export class ProbeSource implements WorkloadSource {
-  readonly nodes: readonly string[];
+  readonly layout: ServiceLayout;
+  readonly firstSuccess = 'each probe to succeed';
+  readonly evaluate = evaluateProbes;
   readonly #service: CheckedService;
   readonly #options: SourceOptions & ProbeSourceOptions;
   readonly #endpoints: readonly ProbeEndpoint[];
@@ -37,7 +41,8 @@ export class ProbeSource implements WorkloadSource {
     this.#service = service;
     this.#options = options;
     this.#endpoints = (options.probes ?? []).flatMap((probe) => listEndpoints(service, probe));
-    this.nodes = [...new Set(this.#endpoints.map(({ node }) => node))];
+    const clientNodes = [...new Set(this.#endpoints.map(({ node }) => node))];
+    this.layout = { ...service.layout, clientNodes, isProbed: true };
   }
 
   async prepare(signal: AbortSignal): Promise<PreparedWorkload> {
@@ -60,6 +65,10 @@ export class ProbeSource implements WorkloadSource {
         `increase --recovery-time: ${describeSlowness()}`,
       ],
     });
+  }
+
+  describeBaseline(): string {
+    return `each probe succeeds on ${this.layout.clientNodes.join(' ')}`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

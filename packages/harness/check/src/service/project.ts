@@ -39,6 +39,11 @@ export function hasOtherServices({ services, clientNodes }: ServiceLayout): bool
   );
 }
 
+/** Whether messages call the target an application, and not a service. */
+export function isApplication(layout: ServiceLayout): boolean {
+  return layout.isProbed === true || hasOtherServices(layout);
+}
+
 /** Whether the clients' nodes are taken for replicas only because they look alike. */
 export function hasGuessedReplicas({ services, clientNodes }: ServiceLayout): boolean {
   return services.some(

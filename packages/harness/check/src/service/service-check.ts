@@ -6,7 +6,7 @@ import { startStep } from '../engine/progress.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { RunFacts } from '../report/facts.js';
-import { createReport, evaluateProbes } from '../report/report.js';
+import { createReport } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
 import { hold } from '../waits.js';
 import { ContractError } from '../workload/service-calls.js';
@@ -17,22 +17,14 @@ import type { CheckedService } from './checked-service.js';
 import { ClientSource } from './client-source.js';
 import type { ClientSourceOptions } from './client-source.js';
 import { copiesGap } from './client-workload.js';
-import {
-  evaluate,
-  explainAnomaly,
-  listSilentNodes,
-  withServiceLanes,
-  withoutNodes,
-} from './evaluate-run.js';
+import { evaluateRun, listSilentNodes } from './evaluate-run.js';
 import type { Evaluation, FinishedRun } from './evaluate-run.js';
 import type { ComposeContainers } from './new-address.js';
 import { waitForWrites } from './overtime.js';
 import { ProbeSource } from './probe-source.js';
 import type { ProbeSourceOptions } from './probe-source.js';
 import { ProblemMonitor } from './problem-monitor.js';
-import { markIndependentServices } from './project-summary.js';
 import { hasOtherServices } from './project.js';
-import type { ServiceLayout } from './project.js';
 import { waitForRecovery } from './recovery-wait.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
@@ -79,13 +71,9 @@ export async function runServiceCheck(
     recoveryMs: withinMs = recoveryTimeoutMs,
     requestTimeoutMs: timeoutMs = defaultTimeoutMs,
   } = options;
-  const isProbed = probes.length > 0;
-  await using source: WorkloadSource = new (isProbed ? ProbeSource : ClientSource)(service, {
-    ...options,
-    withinMs,
-    timeoutMs,
-  });
-  const layout = { ...service.layout, clientNodes: source.nodes, isProbed };
+  const Source = probes.length > 0 ? ProbeSource : ClientSource;
+  await using source: WorkloadSource = new Source(service, { ...options, withinMs, timeoutMs });
+  const { layout } = source;
   const signal = AbortSignal.any([source.broken ?? [], options.signal ?? []].flat());
   // End the requests in flight at once, because their limits may be long.
   signal.addEventListener('abort', () => void source[Symbol.asyncDispose]());
@@ -107,36 +95,27 @@ export async function runServiceCheck(
     lateWriteMs: shortRecoveryMs,
     idleMs: service.flushMs,
     onReady(writers = [], primaries) {
-      setup.finish(describeBaseline(layout, writers, primaries));
+      setup.finish(source.describeBaseline(writers, primaries));
       monitor.ignoreCurrentErrors();
       startedAt = systemClock.now();
     },
   });
 
   const setup = startStep('setup', options);
-  setup.update(
-    `waiting for ${isProbed ? 'each probe to succeed' : 'the first acknowledged write'}`,
-  );
+  setup.update(`waiting for ${source.firstSuccess}`);
   const started = await startWorkload(monitor, context);
   await using workload = started.workload;
   setup.update('observing the requests without faults');
 
   const faultRun = await runFaults([workload], started.hasNoPrimary);
   const tookMs = systemClock.now() - startedAt;
-  const run = await finishRun(faultRun, workload, layout, context);
+  const run = await finishRun(faultRun, workload, context);
   // A client that talks to a gateway has no nodes whose copies it could read.
   const gaps = [...run.gaps, ...started.gaps].filter(
     ({ subject }) => run.usesNodes || subject !== copiesGap,
   );
-  const finished = {
-    ...run,
-    ...explainAnomaly(run, withinMs),
-    project: isProbed ? markIndependentServices(run.project, layout) : run.project,
-    gaps,
-    tookMs,
-    clientCrashes: source.crashes?.count ?? 0,
-  };
-  const facts = collectServiceFacts(finished, { ...options, isProbed });
+  const finished = { ...run, gaps, tookMs, clientCrashes: source.crashes?.count ?? 0 };
+  const facts = collectServiceFacts(finished, options);
   return { ...finished, facts, result: createReport(run.result, facts) };
 }
 
@@ -180,11 +159,10 @@ async function startWorkload(
 async function finishRun(
   faultRun: FaultRun,
   workload: ServiceWorkload,
-  layout: ServiceLayout,
   context: CheckContext,
 ): Promise<FaultRun & Evaluation> {
   const { service, source, withinMs, signal } = context;
-  const { isProbed = false } = layout;
+  const { isProbed = false, clientNodes } = source.layout;
   const hasFaults = Object.keys(faultRun.faults).length > 0;
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed
@@ -215,12 +193,7 @@ async function finishRun(
     : addSlownessAdvice(
         attributeError(faultRun.runError ?? explainReadError(readError, source), context),
       );
-  const history = faultRun.usesNodes ? workload.history : withoutNodes(workload.history);
-  const evaluation = evaluate(
-    isProbed || hasOtherServices(layout) ? withServiceLanes(history, layout.services) : history,
-    runError,
-    isProbed ? evaluateProbes : undefined,
-  );
+  const evaluation = evaluateRun({ ...faultRun, runError }, source, workload.history, withinMs);
   if (!signal.aborted && (runError !== undefined || evaluation.anomalies.length > 0))
     await service.requireRoom();
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
@@ -235,24 +208,10 @@ async function finishRun(
     faultRun.usesNodes &&
     !(faultRun.hasAnomaly && faultRun.isRecovered);
   const silentNodes = hasSilence
-    ? listSilentNodes(history, layout.clientNodes, faultRun.healedAt)
+    ? listSilentNodes(workload.history, clientNodes, faultRun.healedAt)
     : [];
   if (silentNodes.length > 0) notes.push({ kind: 'silent', names: silentNodes });
   return { ...faultRun, ...evaluation, notes, runError };
-}
-
-function describeBaseline(
-  layout: ServiceLayout,
-  writers: readonly string[],
-  primaries: readonly string[],
-): string {
-  if (layout.isProbed === true) return `each probe succeeds on ${layout.clientNodes.join(' ')}`;
-  const isProject = hasOtherServices(layout);
-  const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
-  const text = `${isProject ? 'the application' : layout.unit} accepts writes${via}`;
-  if (isProject && (primaries.length === 0 || layout.targets.length === 1)) return text;
-  if (primaries.length === 0) return `${text} · no primary is known`;
-  return `${text} · ${primaries.length === 1 ? 'primary' : 'primaries'} ${primaries.join(' ')}`;
 }
 
 /** A mistake of the client is not a verdict on the service. */

@@ -20,7 +20,7 @@ import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../workload/t
 import { ServiceDownError } from './checked-service.js';
 import type { FaultableService, UnitExit } from './checked-service.js';
 import { describeLastError, waitForNode, waitForStreak, waitForWrites } from './overtime.js';
-import { hasOtherServices, listNodes } from './project.js';
+import { hasOtherServices, isApplication, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { RequestBaseline, describeShare } from './request-baseline.js';
 import { ServiceRoles } from './service-roles.js';
@@ -64,6 +64,8 @@ export class ServiceTarget implements Target {
   isAnomalyNew = true;
   /** False if the last wait for a recovery did not see it. */
   isRecovered = true;
+  /** Whether an anomaly has been confirmed. */
+  isAnomalous = false;
   steadySince = 0;
   readonly exits: UnexpectedExits;
   /** When the recovery command was started, and after which faults. */
@@ -86,7 +88,6 @@ export class ServiceTarget implements Target {
   #isRoundOver = true;
   #lastFaults = '';
   #verifiedSize = 0;
-  #hasAnomaly = false;
 
   constructor(
     service: FaultableService,
@@ -143,7 +144,7 @@ export class ServiceTarget implements Target {
   async observeRoles(): Promise<readonly string[]> {
     const { clientNodes } = this.layout;
     await this.#allowLateWrites();
-    if (this.#hasAnomaly) return [];
+    if (this.isAnomalous) return [];
     await this.#readiness.waitForFirstResponses(clientNodes, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
@@ -186,13 +187,8 @@ export class ServiceTarget implements Target {
 
   async findPrimaries(replicas: readonly string[]): Promise<readonly string[]> {
     if (replicas.length === 1) return replicas;
-    if (this.hasNoPrimary || this.#hasAnomaly) return [];
+    if (this.hasNoPrimary || this.isAnomalous) return [];
     return (await this.#roles.findPrimaries()).filter((node) => replicas.includes(node));
-  }
-
-  /** Whether an anomaly has been confirmed. */
-  get isAnomalous(): boolean {
-    return this.#hasAnomaly;
   }
 
   /** Also resolves if an anomaly is confirmed in the meantime. */
@@ -203,7 +199,7 @@ export class ServiceTarget implements Target {
     using scope = openScope(this.#signal);
     const { signal } = scope;
     const verifyRepeatedly = async (): Promise<void> => {
-      while (!this.#hasAnomaly) {
+      while (!this.isAnomalous) {
         await systemClock.sleep(verifyIntervalMs, { signal });
         if (this.#isVerificationDue)
           await this.#verify({ signal, keepsWriting: true }).catch(describeTimeout);
@@ -230,7 +226,7 @@ export class ServiceTarget implements Target {
     // A recent exit may have started a crash loop.
     if (isThorough && (await this.#hasRecentExit()))
       await this.waitUntilReady(this.#lastFaults, true);
-    if (!this.#hasFaults || this.#hasAnomaly) return;
+    if (!this.#hasFaults || this.isAnomalous) return;
     await this.#wait(this.#signal, async (signal) => {
       if (!isThorough && !(await this.#baseline.isSampleSuspicious(signal))) return;
       const errors = await this.#baseline.findLastingErrors(this.#recoveryMs, signal);
@@ -253,7 +249,7 @@ export class ServiceTarget implements Target {
   }
 
   async hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean> {
-    if (this.#hasAnomaly) return true;
+    if (this.isAnomalous) return true;
     if (!this.#isVerificationDue) {
       this.#limits.set('a read after every round', 'a long history is read less often');
       this.isAnomalyNew = false;
@@ -268,7 +264,7 @@ export class ServiceTarget implements Target {
       }),
     );
     this.isAnomalyNew ||= !this.isAnomalous;
-    return this.#hasAnomaly;
+    return this.isAnomalous;
   }
 
   /** Whether the project or the client says that all nodes are replicas. Their looks alone must not shorten a wait. */
@@ -289,8 +285,7 @@ export class ServiceTarget implements Target {
       details = {},
     }: { readonly limit?: string; readonly details?: ClusterError['details'] } = {},
   ): RecoveryError {
-    const isApplication = this.layout.isProbed === true || hasOtherServices(this.layout);
-    const headline = `the ${isApplication ? 'application' : 'service'} did not recover${limit} after ${this.#lastFaults}: `;
+    const headline = `the ${isApplication(this.layout) ? 'application' : 'service'} did not recover${limit} after ${this.#lastFaults}: `;
     const isChanged =
       (kind === 'not-recovered' || kind === 'lasting-errors') &&
       this.clients.some((workload) => workload[probe].isResponseChanged?.());
@@ -320,7 +315,7 @@ export class ServiceTarget implements Target {
       verifier.lateWriteMs = this.lateWriteMs;
       if (readSet === undefined) continue;
       // Replace the error's code, because there is no fault yet from which the service could fail to recover.
-      this.#hasAnomaly ||= await verifier
+      this.isAnomalous ||= await verifier
         .rampUp({ withinMs: this.#recoveryMs, signal: this.#signal })
         .catch((cause: unknown) => {
           throw new ClusterError('E_FAILED', `cannot start the check: ${describeTimeout(cause)}`, {
@@ -342,7 +337,7 @@ export class ServiceTarget implements Target {
   async #verify(options: Omit<Verification, 'withinMs'>): Promise<void> {
     for (const workload of this.clients) {
       if ((await workload[probe].hasAnomaly?.({ ...options, withinMs: this.#recoveryMs })) === true)
-        this.#hasAnomaly = true;
+        this.isAnomalous = true;
     }
   }
 

@@ -7,13 +7,13 @@ export type AnomalousRun = Pick<
   FinishedRun,
   'history' | 'historyOrigin' | 'result' | 'injected' | 'periods' | 'hasAnomaly' | 'anomalyAt'
 > &
-  Partial<Pick<FinishedRun, 'mayHaveQueue' | 'isAnomalyNew'>>;
+  Partial<Pick<FinishedRun, 'lateWriteMs' | 'isAnomalyNew'>>;
 
 /** Returns the rounds' indexes, or none if only the round whose verification found the anomaly is suspected. */
 export function findSuspectedRounds(run: AnomalousRun): readonly number[] {
   const { history, historyOrigin, result, injected, periods, hasAnomaly, anomalyAt } = run;
   // A queue loses writes that were acknowledged before its round, so their times would point to an earlier one.
-  if (run.mayHaveQueue === true && hasAnomaly && run.isAnomalyNew === true) return [];
+  if (run.lateWriteMs !== undefined && hasAnomaly && run.isAnomalyNew === true) return [];
   const loss = findLargestLoss(history, result.lost);
   // A crash loses the writes from just before its round, so a loss lasts until the writes have resumed.
   const endedAt = loss === undefined ? anomalyAt : historyOrigin + loss.resumedAt;

@@ -1,10 +1,13 @@
 // What a check of an application needs from the origin of its requests: the user's client program, or probes.
+import type { History } from '@corral/history-checker';
 import type { ClusterError } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
+import type { CheckResult } from '../report/report.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import type { UnitFailure } from './checked-service.js';
 import type { ClientErrors } from './client-errors.js';
 import type { ClientWorkload } from './client-workload.js';
+import type { ServiceLayout } from './project.js';
 
 export type SourceOptions = {
   readonly seed: number;
@@ -24,8 +27,10 @@ export type PreparedWorkload = Pick<ClientWorkload, 'hasNoPrimary' | 'testRead'>
 };
 
 export interface WorkloadSource extends AsyncDisposable {
-  /** The nodes to which the requests go. */
-  readonly nodes: readonly string[];
+  /** The service's layout, with the nodes to which the requests go as its `clientNodes`. */
+  readonly layout: ServiceLayout;
+  /** What the setup waits for. */
+  readonly firstSuccess: string;
   readonly errors?: Pick<ClientErrors, 'listRepeated'>;
   /** Aborts with a `ContractError` if the user's client violates the protocol. */
   readonly broken?: AbortSignal;
@@ -35,4 +40,7 @@ export interface WorkloadSource extends AsyncDisposable {
   prepare(signal: AbortSignal): Promise<PreparedWorkload>;
   /** Turns a timeout of the setup into an error that says what to do. */
   explainStartTimeout(cause: unknown, unitFailure: UnitFailure | undefined): ClusterError;
+  /** Says what works before the first fault. */
+  describeBaseline(writers: readonly string[], primaries: readonly string[]): string;
+  evaluate(history: History): CheckResult;
 }
