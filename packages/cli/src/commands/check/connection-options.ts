@@ -1,7 +1,7 @@
 // Reads the connection settings for an external cluster from the flags and from etcdctl's
 // environment variables.
-import { parseEndpoints } from '@corral/cluster/check';
-import type { ExternalClusterOptions } from '@corral/cluster/check';
+import { parseEndpoints } from '@corral/check/check';
+import type { ExternalClusterOptions } from '@corral/check/check';
 import { ClusterError, CodedError, readClientTls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

@@ -7,20 +7,29 @@ import type { ClusterStatus } from '@corral/cluster';
 import {
   addClusterSecrets,
   checkBeforeBoot,
-  defaultWorkloads,
   describeCrashes,
-  durationForAllKindsMs,
   identifyCodeUnderTest,
-  planInitialFaults,
   requireFreshBuild,
   runCheck,
   runDefaultCheck,
   withSmallSnapshots,
   writeLogs,
 } from '@corral/cluster/check';
-import type { CheckFaultKind, CheckOptions, DefaultCheckOptions } from '@corral/cluster/check';
-import { chooseSettings, toLimit } from '@corral/check/check';
-import type { CheckSettings, RunFacts, Schedule } from '@corral/check/check';
+import type { DefaultCheckOptions } from '@corral/cluster/check';
+import {
+  chooseSettings,
+  defaultWorkloads,
+  durationForAllKindsMs,
+  planInitialFaults,
+  toLimit,
+} from '@corral/check/check';
+import type {
+  CheckFaultKind,
+  CheckOptions,
+  CheckSettings,
+  RunFacts,
+  Schedule,
+} from '@corral/check/check';
 import { allCheckFaultKinds } from '@corral/check/faults';
 import { parseOptions, pickOptions, toArguments } from '@corral/cluster/options';
 import type { Context } from '../../context/context.js';

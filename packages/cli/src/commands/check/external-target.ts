@@ -1,9 +1,8 @@
 // Checks an external cluster. Only the user's `--nemesis` command injects faults.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { toLimit } from '@corral/check/check';
-import { checkEndpoints } from '@corral/cluster/check';
-import type { ExternalCheckInfo } from '@corral/cluster/check';
+import { checkEndpoints, toLimit } from '@corral/check/check';
+import type { ExternalCheckInfo } from '@corral/check/check';
 import { shellQuote, withUserPath } from '@corral/kit';
 import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Remedy } from '@corral/kit';

@@ -2,10 +2,9 @@
 // then checks the recorded history.
 import { randomInt } from 'node:crypto';
 import { join, relative, resolve } from 'node:path';
-import { readSchedule } from '@corral/check/check';
+import { readSchedule, v3Workloads, workloadNames } from '@corral/check/check';
 import type { RunFacts } from '@corral/check/check';
 import { apiNames } from '@corral/cluster';
-import { v3Workloads, workloadNames } from '@corral/cluster/check';
 import type { Redactor } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr, printOut } from '../../context/context.js';

@@ -2,6 +2,8 @@
 // user's service.
 import { toLimit } from '@corral/check/check';
 import type {
+  CheckResult,
+  CheckRun,
   EvaluatedRun,
   Gap,
   HistoryResult,
@@ -10,9 +12,9 @@ import type {
   Rerun,
   RunFacts,
   Schedule,
+  WorkloadName,
 } from '@corral/check/check';
 import type { ApiName } from '@corral/cluster';
-import type { CheckResult, CheckRun, WorkloadName } from '@corral/cluster/check';
 import type { Redactor } from '@corral/kit';
 import type { ProgressReporter } from '../../render/progress.js';
 import type { CommonOptions } from '../../options/output-format.js';

@@ -9,7 +9,6 @@ import type { NamedStep } from '../engine/target.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { StoreAddress, WorkloadOptions } from '../workload/options.js';
 import type { RecordingClient } from '../workload/recording-client.js';
-import type { BreakableCluster } from './checked-cluster.js';
 import { createAudit, defaultCheckRate } from './default-audit.js';
 import { listSequences, planDefaultRounds, toNamedStep } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
@@ -21,7 +20,7 @@ import { FinalChecks } from './final-checks.js';
 import { monitorLeaders } from './leader-monitor.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
-import type { PrepareTarget } from './run.js';
+import type { CheckedCluster, PrepareTarget } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
@@ -44,7 +43,7 @@ export type DefaultCheckRun = Required<ObservedEtcdRun> & {
   readonly histories: ReadonlyMap<ApiName, History>;
 };
 
-type DefaultCheckCluster = BreakableCluster &
+type DefaultCheckCluster = CheckedCluster &
   EtcdCluster &
   SequenceCluster & {
     recordingClient(options: { readonly apis: readonly ApiName[] }): RecordingClient;

@@ -2,20 +2,26 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import { votersOf } from '../cluster-view.js';
 import type { ClusterView } from '../cluster-view.js';
+import { ClusterWaiter } from '../cluster-waiter.js';
 import type { Layout } from '../engine/layout.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, Target } from '../engine/target.js';
 import { withoutWarnings } from '../inject-options.js';
 import { delayAbort, eventually, unlessAborted } from '../waits.js';
 import { isAcknowledgedWrite, listSentSince, listWriters } from '../workload/traffic.js';
-import type { BreakableCluster } from './checked-cluster.js';
 import type { TargetContext } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import type { Workload } from '../workload/workload.js';
 
-export type EtcdCluster = FaultInjector &
-  Pick<BreakableCluster, 'settle' | 'waitFor'> &
-  Pick<SequenceCluster, 'status'>;
+/** A cluster into which Corral can inject faults itself. */
+export interface EtcdCluster extends FaultInjector, Pick<SequenceCluster, 'status'> {
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
+  /** Resolves when no election is in progress, or after `withinMs`. */
+  settle(options: {
+    readonly withinMs: number;
+    readonly signal: AbortSignal;
+  }): Promise<ClusterView>;
+}
 
 /** A workload that has clients on each of the nodes in `through`. */
 export type PinnedWorkload = {

@@ -4,7 +4,8 @@
 import type { History } from '@corral/history-checker';
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { ClusterError, Step } from '@corral/kit';
-import type { CheckedCluster } from './checked-cluster.js';
+import type { ClusterView } from '../cluster-view.js';
+import { ClusterWaiter } from '../cluster-waiter.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { startStep } from '../engine/progress.js';
@@ -13,6 +14,7 @@ import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { Target } from '../engine/target.js';
 import { delayAbort, eventually } from '../waits.js';
+import type { WorkloadOptions } from '../workload/options.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
@@ -30,6 +32,13 @@ const finalReadsTimeoutMs = 10_000;
  */
 const finalReadsAfterViolationMs = 3_000;
 const healAfterFailureMs = 5_000;
+
+/** The part of a cluster's interface that a check needs. */
+export interface CheckedCluster {
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged'>;
+  heal(): Promise<unknown>;
+  workload(options: WorkloadOptions): Workload;
+}
 
 export type CheckRun = {
   /** The recorded history. Its times are relative to the first request or event. */

@@ -7,15 +7,13 @@ import type { RoundsRun, RunnerOptions } from './runner.js';
 import { describeRounds } from './schedule.js';
 import type { Schedule } from './schedule.js';
 import { shrinkSchedule } from './shrink.js';
-import type { ShrinkOptions, ShrinkResult } from './shrink.js';
+import type { FailedRun, ShrinkOptions, ShrinkResult } from './shrink.js';
 
-export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'injected' | 'periods' | 'runError'> & {
+export type EvaluatedRun = FailedRun & {
+  readonly runError: RoundsRun['runError'];
   readonly result: { readonly verdict: string };
   /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
   readonly anomalies: readonly string[];
-  /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */
-  readonly anomalyAt: number | undefined;
-  readonly isLastRoundSuspected?: ShrinkOptions<unknown>['isLastRoundSuspected'];
 };
 
 /** Replays a schedule on a new cluster. A reset is not enough, because files outside the disks survive it. */
@@ -43,13 +41,7 @@ export async function findSmallestSchedule<Run extends EvaluatedRun>(
   const deadline = systemClock.now() + budgetMs;
   const createRerun = createRerunFactory<Run>(failedRun.anomalies[0] ?? '', options);
   const search = (rerun: ShrinkOptions<Run>['rerun'], limitMs: number) =>
-    shrinkSchedule({
-      ...options,
-      ...failedRun,
-      rounds: failedRun.schedule.rounds,
-      rerun,
-      budgetMs: limitMs,
-    });
+    shrinkSchedule({ ...options, ...failedRun, rerun, budgetMs: limitMs });
   if (quickReplay === undefined) return search(createRerun(replay), budgetMs);
 
   const quick = await search(createRerun(quickReplay), budgetMs * (1 - confirmationShare));

@@ -3,23 +3,21 @@
 // further, and never trades reliability for size.
 import { startTimeLimit } from '../waits.js';
 import { longHoldMs } from './round.js';
-import type { Period } from './runner.js';
+import type { RoundsRun } from './runner.js';
 import { isInstant } from './schedule.js';
 import type { Round } from './schedule.js';
 
 /** An undecided rerun shows neither that its rounds cause the anomaly, nor that they do not. */
 type RerunResult<Evidence> = { readonly evidence: Evidence } | 'absent' | 'undecided';
 
-export type ShrinkOptions<Evidence> = {
-  readonly rounds: readonly Round[];
-  /** What each of `rounds` really injected. */
-  readonly injected: readonly Round[];
-  /** When each of `rounds` ran. */
-  readonly periods: readonly Period[];
-  /** When the anomaly occurred, if that is known. */
+export type FailedRun = Pick<RoundsRun, 'schedule' | 'injected' | 'periods'> & {
+  /** When the anomaly occurred, in the time of `periods`. If undefined, the last round is suspected. */
   readonly anomalyAt: number | undefined;
   /** Set if the target had recovered fully before the last round, so that earlier ones are unlikely to matter. */
   readonly isLastRoundSuspected?: boolean | undefined;
+};
+
+export type ShrinkOptions<Evidence> = FailedRun & {
   readonly budgetMs: number;
   /** Runs the rounds on a new target. Rejecting ends the search. `signal` aborts when the budget is spent. */
   readonly rerun: (rounds: readonly Round[], signal: AbortSignal) => Promise<RerunResult<Evidence>>;
@@ -104,7 +102,7 @@ class Search<Evidence> {
       .filter((round) => this.#hasWaitedInVain(round))
       .flatMap((round) => this.#listWithShorterHolds([round]));
     if (shortened !== undefined) await this.#try(shortened, 1, 1);
-    for (const [i, rounds] of listSuspects(this.#options.rounds, ranking).entries()) {
+    for (const [i, rounds] of listSuspects(this.#options.schedule.rounds, ranking).entries()) {
       if ((this.#best?.failures ?? 0) >= (isLastRoundSuspected ? 1 : rerunsPerResult)) break;
       // The nearest round gets further attempts, because a failure may depend on timing.
       const attempts = i > 0 ? 1 : isLastRoundSuspected ? rerunsPerResult : 2;
@@ -142,9 +140,9 @@ class Search<Evidence> {
 
   /** Whether the round's only fault lasted so long because no takeover was seen. */
   #hasWaitedInVain(round: Round): boolean {
-    const { rounds, injected } = this.#options;
+    const { schedule, injected } = this.#options;
     const [fault, other] = round.faults;
-    const { holdMs = 0 } = injected[rounds.indexOf(round)] ?? {};
+    const { holdMs = 0 } = injected[schedule.rounds.indexOf(round)] ?? {};
     return (
       other === undefined &&
       fault?.until === 'replaced' &&
@@ -219,7 +217,7 @@ class Search<Evidence> {
 }
 
 /** Orders the rounds by their distance from the anomaly. If its time is unknown, the last round comes first. */
-function rankRounds({ rounds, periods, anomalyAt }: ShrinkOptions<unknown>): readonly Round[] {
+function rankRounds({ schedule: { rounds }, periods, anomalyAt }: FailedRun): readonly Round[] {
   if (anomalyAt === undefined) return rounds.toReversed();
   const distances = periods.map(({ from, to }) => Math.max(0, from - anomalyAt, anomalyAt - to));
   const distance = (round: Round): number => distances[rounds.indexOf(round)] ?? 0;

@@ -1,6 +1,5 @@
 // Checks an external cluster. Faults come from the user's nemesis command, if there is one, and the
 // check's keys are deleted afterward.
-import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
@@ -9,7 +8,7 @@ import type { ReportedRun } from '../check/etcd-report.js';
 import { waitForWrites } from '../check/etcd-target.js';
 import { planSeededFaults } from '../check/fault-schedule.js';
 import { runWorkloads } from '../check/run.js';
-import type { EtcdRun, PrepareTarget } from '../check/run.js';
+import type { CheckedCluster, EtcdRun, PrepareTarget } from '../check/run.js';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import { planReplay } from '../engine/runner.js';
 import { toRole } from '../engine/schedule.js';
@@ -102,14 +101,12 @@ async function checkExternalCluster(
   if (schedule !== undefined)
     requireMatchingLayout(schedule, layout, command === undefined ? [] : ['nemesis']);
   onStart({ ...info, folder: keyPrefix, workload, rate });
-  const environment = {
+  const nemesis = command && new CommandNemesis(command, cluster, options);
+  const checked: CheckedCluster = {
     waitFor,
-    fetchStatus: () => cluster.fetchStatus(),
-    addEvent: (event: TimelineEvent) => cluster.addEvent(event),
+    heal: async () => nemesis?.heal(),
+    workload: (workloadOptions) => cluster.workload(workloadOptions),
   };
-  const nemesis =
-    command === undefined ? undefined : new CommandNemesis(command, environment, options);
-  cluster.heal = async () => nemesis?.heal();
   const prepare: PrepareTarget = ({ violated, clients, hasAnomaly }) => ({
     target: {
       layout,
@@ -141,7 +138,7 @@ async function checkExternalCluster(
   let cleanupError: ClusterError | undefined;
   let run: EtcdRun;
   try {
-    run = await runWorkloads(cluster, { ...rest, workload, rate, api: info.api }, prepare);
+    run = await runWorkloads(checked, { ...rest, workload, rate, api: info.api }, prepare);
   } finally {
     await cluster.deleteKeys().catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError, errorMessage } from '@corral/kit';
-import type { CheckedCluster } from '../check/checked-cluster.js';
+import type { CheckedCluster } from '../check/run.js';
 import { compareMembers } from '../compare-members.js';
 import type { ContentDigest, StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
@@ -33,16 +33,11 @@ export type ExternalClusterOptions = StoreAccess & {
   readonly prefix?: string | undefined;
 };
 
-export class ExternalCluster implements CheckedCluster, AsyncDisposable {
+export class ExternalCluster implements Omit<CheckedCluster, 'heal'>, AsyncDisposable {
   readonly info: ClusterInfo;
   /** The prefix of all keys that the check writes. */
   readonly keyPrefix: string;
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
-  /**
-   * Heals the active fault. It does nothing by default, and `checkEndpoints` replaces it with a function that
-   * runs the user's nemesis command.
-   */
-  heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
   readonly #monitor: ExternalClusterMonitor;

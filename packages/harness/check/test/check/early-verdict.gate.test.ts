@@ -3,9 +3,9 @@
 import { checkHistory } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import type { CheckedCluster } from '../../src/check/checked-cluster.js';
 import type { CheckOptions } from '../../src/check/options.js';
 import { runWorkloads } from '../../src/check/run.js';
+import type { CheckedCluster } from '../../src/check/run.js';
 import { abortWaitsOn } from '../../src/check/sequences/sequence.js';
 import type { SequenceCluster } from '../../src/check/sequences/sequence.js';
 import { evaluateHistory } from '../../src/report/report.js';

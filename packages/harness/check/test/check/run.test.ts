@@ -3,9 +3,9 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import type { CheckedCluster } from '../../src/check/checked-cluster.js';
 import { toEtcdLayout } from '../../src/check/etcd-target.js';
 import { runClients, runWorkloads } from '../../src/check/run.js';
+import type { CheckedCluster } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
 import { toRound } from '../support/fake-service.js';
 import { createFakeTarget } from '../support/fake-target.js';

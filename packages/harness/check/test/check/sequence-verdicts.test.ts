@@ -2,8 +2,9 @@
 // situation arose, and the default schedule lists every other one as not covered.
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import type { BreakableCluster } from '../../src/check/checked-cluster.js';
 import { listSequences, toNamedStep } from '../../src/check/default-schedule.js';
+import type { EtcdCluster } from '../../src/check/etcd-target.js';
+import type { CheckedCluster } from '../../src/check/run.js';
 import { readFromDeposedLeader } from '../../src/check/sequences/deposed-leader.js';
 import { writeToIsolatedLeader } from '../../src/check/sequences/isolated-leader.js';
 import { readFromLaggingFollower } from '../../src/check/sequences/lagging-follower.js';
@@ -28,7 +29,9 @@ type Script = {
   readonly stepsDown?: 'at once' | 'never';
 };
 
-function createFakes(script: Script): [SequenceCluster & BreakableCluster, SequenceClient] {
+function createFakes(
+  script: Script,
+): [SequenceCluster & CheckedCluster & EtcdCluster, SequenceClient] {
   const valuesByKey = new Map<string, string[]>();
   const put = (key: string, value: string): Promise<unknown> =>
     Promise.resolve(valuesByKey.set(key, [value, ...(valuesByKey.get(key) ?? [])]));
@@ -72,7 +75,7 @@ function createFakes(script: Script): [SequenceCluster & BreakableCluster, Seque
   };
   const client = { histories: new Map([['v2', {}]]), via: () => session };
   return [
-    cluster as unknown as SequenceCluster & BreakableCluster,
+    cluster as unknown as SequenceCluster & CheckedCluster & EtcdCluster,
     client as unknown as SequenceClient,
   ];
 }

@@ -1,7 +1,7 @@
 // A healthy cluster of three members and a worker that records its faults. Its leader is n2.
 import { systemClock } from '@corral/kit';
-import type { BreakableCluster } from '../../src/check/checked-cluster.js';
 import type { EtcdCluster } from '../../src/check/etcd-target.js';
+import type { CheckedCluster } from '../../src/check/run.js';
 import type { ClusterView } from '../../src/cluster-view.js';
 import type { Workload } from '../../src/workload/workload.js';
 
@@ -30,7 +30,7 @@ export function createView(
 
 export function createFakeEtcdCluster(
   getView: () => ClusterView = createView,
-): EtcdCluster & BreakableCluster & { readonly events: readonly string[] } {
+): EtcdCluster & CheckedCluster & { readonly events: readonly string[] } {
   const events: string[] = [];
   let injectedAt = 0;
   const status = () => Promise.resolve(getView());

@@ -67,7 +67,12 @@ export async function runDefaultCheck(
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
   const layout = toEtcdLayout({ nodes: sortByMemberId(status.nodes) });
-  const scope = {
+  const leaseTtlSeconds = status.etcd === undefined ? undefined : etcdLeaseTtlSeconds;
+  const toleratesSnapshotBugs = isDisposable && status.etcd !== undefined;
+  // The failover mode of an existing cluster may have been set in ways that its plan does not show.
+  const restartsLeases = isDisposable && canUseQuickFailover(cluster.plan);
+  const run = await runGenericDefaultCheck(cluster, {
+    ...options,
     layout,
     apis,
     members,
@@ -76,14 +81,6 @@ export async function runDefaultCheck(
     central,
     faultyNodesMax,
     canRunSequences,
-  };
-  const leaseTtlSeconds = status.etcd === undefined ? undefined : etcdLeaseTtlSeconds;
-  const toleratesSnapshotBugs = isDisposable && status.etcd !== undefined;
-  // The failover mode of an existing cluster may have been set in ways that its plan does not show.
-  const restartsLeases = isDisposable && canUseQuickFailover(cluster.plan);
-  const run = await runGenericDefaultCheck(cluster, {
-    ...options,
-    ...scope,
     leaseTtlSeconds,
     toleratesSnapshotBugs,
     isRealEtcd: status.etcd !== undefined,
@@ -92,40 +89,31 @@ export async function runDefaultCheck(
   });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const leaveOut = (subject: string): Gap => ({ kind: 'left-out', subject, reason: '' });
-  const gapsByCondition: readonly (readonly [boolean, Gap])[] = [
-    [faults.length === 0, toLimit('all faults', 'the cluster cannot lose a member')],
-    [
-      faults.length > 0 && !canRunSequences,
+  const otherGaps = [
+    faults.length === 0 && toLimit('all faults', 'the cluster cannot lose a member'),
+    faults.length > 0 &&
+      !canRunSequences &&
       toLimit('aimed sequences', 'they need three members, all on nodes'),
-    ],
     // Report the faults that were never injected. Pauses and partitions count as covered if the aimed fault
     // sequences can run, because those sequences pause and isolate members.
     ...faults
       .filter((kind) => kind === 'kill' || (!canRunSequences && kind !== 'power-loss'))
-      .map(
-        (kind) =>
-          [
-            !hasInjected(kind),
-            { kind: 'out-of-time', subject: kind, reason: 'did not run' },
-          ] as const,
-      ),
-    [!hasInjected('power-loss'), leaveOut('power loss')],
-    [!options.loseQuorum, leaveOut('loss of quorum')],
-    [!isDisposable || !canRunSequences, leaveOut('compaction, snapshots')],
-    [
-      toleratesSnapshotBugs,
+      .filter((kind) => !hasInjected(kind))
+      .map((subject): Gap => ({ kind: 'out-of-time', subject, reason: 'did not run' })),
+    !hasInjected('power-loss') && leaveOut('power loss'),
+    !options.loseQuorum && leaveOut('loss of quorum'),
+    (!isDisposable || !canRunSequences) && leaveOut('compaction, snapshots'),
+    toleratesSnapshotBugs &&
       toLimit(
         'repeated v3 events and skipped v2 events',
         'a real etcd may cause them when it installs a snapshot',
       ),
-    ],
-    [!restartsLeases, leaveOut('leases across elections')],
-    [true, leaveOut('disk and clock faults, membership changes')],
-  ];
-  const otherGaps =
-    schedule !== undefined ? [] : gapsByCondition.flatMap(([applies, gap]) => (applies ? gap : []));
+    !restartsLeases && leaveOut('leases across elections'),
+    leaveOut('disk and clock faults, membership changes'),
+  ].filter((gap) => gap !== false);
   const workerGaps = listWorkerGaps(status.nodes, { workers, readOnlyWorkers });
-  return { ...run, gaps: [...apiGaps, ...run.gaps, ...workerGaps, ...otherGaps] };
+  const gaps = [...apiGaps, ...run.gaps, ...workerGaps];
+  return { ...run, gaps: schedule === undefined ? [...gaps, ...otherGaps] : gaps };
 }
 
 /** Says which workers got no requests, and why. `workers` and `readOnlyWorkers` run an etcd proxy. */

@@ -1,25 +1,6 @@
 // The exports for checking a live cluster.
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
 export { checkBeforeBoot, describeCrashes, runCheck, writeLogs, writeUnitLogs } from './run.js';
-export {
-  checkEndpoints,
-  defaultWorkloads,
-  durationForAllKindsMs,
-  evaluateHistory,
-  parseEndpoints,
-  planInitialFaults,
-  v3Workloads,
-  workloadNames,
-} from '@corral/check/check';
-export type {
-  CheckFaultKind,
-  CheckOptions,
-  CheckResult,
-  CheckRun,
-  ExternalCheckInfo,
-  ExternalClusterOptions,
-  WorkloadName,
-} from '@corral/check/check';
 export { runDefaultCheck } from './default-check.js';
 export type { DefaultCheckOptions } from './default-check.js';
 export { addClusterSecrets, addSpecSecrets } from '../cluster-secrets.js';

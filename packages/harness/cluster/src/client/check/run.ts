@@ -98,15 +98,14 @@ export async function preflight(
   validateCheckOptions(options);
   const status = await waitForResponsiveMembers(cluster);
   await checkHealth(cluster, status);
-  const url = votersOf(status.nodes)[0]?.clientUrls[0];
+  const voters = votersOf(status.nodes);
+  const url = voters[0]?.clientUrls[0];
   if (options.api !== undefined && url !== undefined) {
     await requireApi(cluster.plan, url, options.api);
   }
-  const central = votersOf(status.nodes).length;
+  const central = voters.length;
   const names = status.nodes.filter(({ removed }) => !removed).map(({ name }) => name);
-  const node = votersOf(status.nodes)
-    .map(({ name }) => name)
-    .join(',');
+  const node = voters.map(({ name }) => name).join(',');
   const rounds = options.schedule?.rounds;
   const faults =
     rounds === undefined
