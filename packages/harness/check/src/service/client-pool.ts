@@ -57,14 +57,9 @@ export class ClientPool {
     return this.#broken.signal;
   }
 
-  /** How many processes have ended by themselves. */
-  get crashes(): number {
-    return this.#crashes;
-  }
-
-  /** Whether a process has crashed, and no later request for its node has had a response. */
-  get isCrashing(): boolean {
-    return this.#crashedAt.size > 0;
+  /** How many processes have ended by themselves, and whether a node has had no response since its last crash. */
+  get crashes(): { readonly count: number; readonly isOngoing: boolean } {
+    return { count: this.#crashes, isOngoing: this.#crashedAt.size > 0 };
   }
 
   async send(request: object, context: CallContext): Promise<ClientResponse> {
@@ -114,17 +109,13 @@ export class ClientPool {
   }
 
   /** Ends the processes that are still working on a request that has timed out. */
-  async killAbandoned(): Promise<void> {
-    const clients = [...this.#abandoned];
-    for (const client of clients) client.kill();
-    await Promise.all(clients.map(({ exited }) => exited));
+  killAbandoned(): Promise<void> {
+    return killAll([...this.#abandoned]);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    const clients = [...this.#processes.keys()];
-    for (const client of clients) client.kill();
-    await Promise.all(clients.map(({ exited }) => exited));
+    return killAll([...this.#processes.keys()]);
   }
 
   /**
@@ -170,4 +161,9 @@ export class ClientPool {
     });
     return client;
   }
+}
+
+async function killAll(clients: readonly ClientProcess[]): Promise<void> {
+  for (const client of clients) client.kill();
+  await Promise.all(clients.map(({ exited }) => exited));
 }

@@ -46,8 +46,8 @@ export class ClientSource implements WorkloadSource {
     this.broken = this.#pool.broken;
   }
 
-  get crashes(): NonNullable<WorkloadSource['crashes']> {
-    return { count: this.#pool.crashes, isOngoing: this.#pool.isCrashing };
+  get crashes(): ClientPool['crashes'] {
+    return this.#pool.crashes;
   }
 
   async prepare(signal: AbortSignal): Promise<PreparedWorkload> {
@@ -70,7 +70,7 @@ export class ClientSource implements WorkloadSource {
   }
 
   explainStartTimeout(cause: unknown, unitFailure: UnitFailure | undefined): ClusterError {
-    if (this.#pool.isCrashing && unitFailure === undefined) {
+    if (this.crashes.isOngoing && unitFailure === undefined) {
       const message = `cannot start the check: the client keeps crashing: ${errorMessage(cause)}`;
       return new ClusterError('E_FAILED', message, {
         cause,

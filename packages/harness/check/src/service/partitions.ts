@@ -12,16 +12,19 @@ type Partition = {
  * `isolation` cuts targets from all other nodes, `split` only from the other targets, and `central` only
  * from the central nodes. `one-way` is a split in one direction. In a `bridge`, one target reaches both sides.
  */
-const shapes = ['isolation', 'split', 'one-way', 'bridge', 'central'] as const;
+type PartitionShape = 'isolation' | 'split' | 'one-way' | 'bridge' | 'central';
 
-type PartitionShape = (typeof shapes)[number];
-
-/** Lists the shapes that the cluster has enough nodes for. */
-export function listShapes(layout: ServiceLayout): readonly PartitionShape[] {
-  return shapes.filter((shape) => {
-    const partition = createPartition(shape, layout.targets, 1, layout);
-    return partition.peers.length > 0 && identifyShape(partition, layout) === shape;
-  });
+/** Lists the shapes that the cluster has enough nodes for. With too few, a shape cuts nothing, or equals an isolation. */
+export function listShapes({ targets, others, central }: ServiceLayout): readonly PartitionShape[] {
+  const hasReplicas = targets.length > 1;
+  const shapes = [
+    (hasReplicas || others.length > 0) && 'isolation',
+    hasReplicas && others.length > 0 && 'split',
+    hasReplicas && 'one-way',
+    targets.length > 2 && 'bridge',
+    hasReplicas && central.length > 0 && 'central',
+  ] as const;
+  return shapes.filter((shape) => shape !== false);
 }
 
 /** Cuts off the first `count` of `orderedTargets`, or as many as the shape allows. */
@@ -37,15 +40,4 @@ export function createPartition(
   const nodes = affected.slice(0, Math.max(1, Math.min(count, affected.length - 1)));
   const peers = [...affected.slice(nodes.length), ...(shape === 'isolation' ? others : [])];
   return { kind, nodes, peers: peers.toSorted(), ...(shape === 'one-way' && { oneWay: true }) };
-}
-
-function identifyShape(
-  { nodes, peers, oneWay }: Partition,
-  { targets, others }: ServiceLayout,
-): PartitionShape {
-  const isAffected = (node: string): boolean => nodes.includes(node) || peers.includes(node);
-  if (oneWay === true) return 'one-way';
-  if (targets.length > 1 && !peers.some((node) => targets.includes(node))) return 'central';
-  if (!targets.every(isAffected)) return 'bridge';
-  return others.every(isAffected) ? 'isolation' : 'split';
 }

@@ -6,6 +6,7 @@ import type { CheckResult } from '../report/report.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import type { UnitFailure } from './checked-service.js';
 import type { ClientErrors } from './client-errors.js';
+import { ClientPool } from './client-pool.js';
 import type { ClientWorkload } from './client-workload.js';
 import type { ServiceLayout } from './project.js';
 
@@ -34,8 +35,7 @@ export interface WorkloadSource extends AsyncDisposable {
   readonly errors?: Pick<ClientErrors, 'listRepeated'>;
   /** Aborts with a `ContractError` if the user's client violates the protocol. */
   readonly broken?: AbortSignal;
-  /** How many processes of the user's client have ended by themselves, and whether they still do. */
-  readonly crashes?: { readonly count: number; readonly isOngoing: boolean };
+  readonly crashes?: ClientPool['crashes'];
   /** Waits until the application responds. Throws `ClusterError` E_TIMEOUT if it never does. */
   prepare(signal: AbortSignal): Promise<PreparedWorkload>;
   /** Turns a timeout of the setup into an error that says what to do. */

@@ -209,11 +209,11 @@ it('no longer suspects a client that responds again after a crash, even with a f
   await using pool = new ClientPool(createClient('add:*) exit 1 ;; read:*) respond fail ;;'), {});
   const context = { node: 'w1', signal: new AbortController().signal };
   await expect(pool.send({ op: 'add' }, context)).rejects.toThrow('exited');
-  await expect.poll(() => pool.isCrashing).toBe(true);
+  await expect.poll(() => pool.crashes.isOngoing).toBe(true);
 
   await pool.send({ op: 'read' }, context);
 
-  expect(pool.isCrashing).toBe(false);
+  expect(pool.crashes.isOngoing).toBe(false);
 });
 
 it("logs the errors in a node's responses, without repeating them", async () => {
@@ -242,7 +242,7 @@ it('kills a process that stays silent after its timeout', async () => {
   await clock.advance(10_000);
 
   expect(await outcome).toContain('the client exited with SIGKILL');
-  expect(pool.crashes).toBe(0);
+  expect(pool.crashes.count).toBe(0);
 });
 
 it('can end a process that is still working on a request that has timed out', async () => {

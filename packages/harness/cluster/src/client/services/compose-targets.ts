@@ -57,8 +57,9 @@ export function selectComposeServices(
       remedies: [`choose among these services: ${listNames(candidates).join(', ')}`],
     });
   };
-  const units = [...new Set((requested?.map(find) ?? candidates).map(({ unit }) => unit))].sort();
   const named = requested?.map(find) ?? [];
+  const namedUnits = named.map(({ unit }) => unit);
+  const units = [...new Set(requested ? namedUnits : candidates.map(({ unit }) => unit))].sort();
   const services = listNames(candidates).map((name): Service => {
     const container = find(name);
     const { unit } = container;
@@ -72,13 +73,7 @@ export function selectComposeServices(
       mustRun: true,
     };
   });
-  return {
-    services: markGuessedGroups(
-      services,
-      named.map(({ unit }) => unit),
-    ),
-    units,
-  };
+  return { services: markGuessedGroups(services, namedUnits), units };
 }
 
 /**

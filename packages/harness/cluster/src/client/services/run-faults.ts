@@ -45,23 +45,12 @@ export async function runFaults(
 ): Promise<FaultReport> {
   const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = recoveryTimeoutMs } = options;
   if (!Number.isSafeInteger(seed) || seed < 0)
-    throw new ClusterError(
-      'E_USAGE',
-      `runFaults: seed must be a whole number of 0 or more, not ${JSON.stringify(seed)}`,
-    );
-  for (const [name, value] of Object.entries({ forMs, recoveryMs })) {
-    if (!Number.isFinite(value) || value <= 0)
-      throw new ClusterError(
-        'E_USAGE',
-        `runFaults: ${name} must be a positive number, not ${JSON.stringify(value)}`,
-      );
-  }
+    rejectOption('seed', 'a whole number of 0 or more', seed);
+  for (const [name, value] of Object.entries({ forMs, recoveryMs }))
+    if (!Number.isFinite(value) || value <= 0) rejectOption(name, 'a positive number', value);
   const { recoveryCommand: command, signal } = options;
   if (command === '' || !['undefined', 'string', 'function'].includes(typeof command))
-    throw new ClusterError(
-      'E_USAGE',
-      `runFaults: recoveryCommand must be a command line or a function, not ${JSON.stringify(command)}`,
-    );
+    rejectOption('recoveryCommand', 'a command line or a function', command);
   if (runningWorkloads.length === 0)
     throw new ClusterError(
       'E_USAGE',
@@ -113,6 +102,11 @@ export async function runFaults(
         : runError.remedies,
     details: { ...runError.details, ...report },
   });
+}
+
+function rejectOption(name: string, expected: string, value: unknown): never {
+  const message = `runFaults: ${name} must be ${expected}, not ${JSON.stringify(value)}`;
+  throw new ClusterError('E_USAGE', message);
 }
 
 function listRecoveryRemedies(hasCommand: boolean): readonly Remedy[] {
