@@ -118,7 +118,7 @@ function toStoredImages(summaries: readonly Docker.ImageInfo[]): readonly Stored
     const references = localTags.filter((tag) => tag.startsWith('corral/')).sort();
     if (references.length === 0) return [];
     const content = labels[contentLabel];
-    if (!currentHashes.has(name)) currentHashes.set(name, currentContentHash(name));
+    const currentHash = currentHashes.getOrInsertComputed(name, currentContentHash);
     return [
       {
         name,
@@ -127,7 +127,7 @@ function toStoredImages(summaries: readonly Docker.ImageInfo[]): readonly Stored
         content,
         bytes: image.Size,
         createdAt: new Date(image.Created * 1000).toISOString(),
-        current: content !== undefined && content === currentHashes.get(name),
+        current: content !== undefined && content === currentHash,
       },
     ];
   });

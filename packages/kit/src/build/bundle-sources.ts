@@ -85,7 +85,7 @@ function listDecidingPaths(tree: string, absolutePath: string): readonly string[
 /** Provides the entry module, and resolves `@corral/...` to the sources in `tree`, wherever npm's links lead. */
 function resolveSources(tree: string, entryText: string): Rolldown.Plugin {
   const packages = findPackages(tree);
-  const exportsByDir = new Map<string, Exports>();
+  const exportsByManifest = new Map<string, Exports>();
   return {
     name: 'corral-sources',
     resolveId: {
@@ -95,8 +95,10 @@ function resolveSources(tree: string, entryText: string): Rolldown.Plugin {
         const [, name = '', subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
         const dir = packages.get(name);
         if (dir === undefined) return null;
-        const exports = exportsByDir.get(dir) ?? readExports(join(tree, dir, 'package.json'));
-        exportsByDir.set(dir, exports);
+        const exports = exportsByManifest.getOrInsertComputed(
+          join(tree, dir, 'package.json'),
+          readExports,
+        );
         const source = exports[`.${subpath}`]?.['@corral/source'];
         return source === undefined ? null : join(tree, dir, source);
       },

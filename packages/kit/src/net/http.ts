@@ -204,9 +204,9 @@ async function openRequest(
 }
 
 function getSecureContext({ trusted }: HttpOptions): SecureContext {
-  const secureContext = secureContexts.get(trusted) ?? createSecureContext({ ca: [...trusted()] });
-  secureContexts.set(trusted, secureContext);
-  return secureContext;
+  return secureContexts.getOrInsertComputed(trusted, () =>
+    createSecureContext({ ca: [...trusted()] }),
+  );
 }
 
 function send(request: ClientRequest, body: string | undefined): Promise<IncomingMessage> {

@@ -25,8 +25,6 @@ export class KeyedSerialQueue {
   readonly #queues = new Map<string, SerialQueue>();
 
   run<T>(key: string, task: () => Promise<T>): Promise<T> {
-    const queue = this.#queues.get(key) ?? new SerialQueue();
-    this.#queues.set(key, queue);
-    return queue.run(task);
+    return this.#queues.getOrInsertComputed(key, () => new SerialQueue()).run(task);
   }
 }

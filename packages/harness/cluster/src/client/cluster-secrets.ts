@@ -78,7 +78,7 @@ function addNodeSecrets(
     const files = readMountedFiles(source);
     for (const { name, text } of files)
       redactor.addFile(join(basename(source), name), text).addFile(join(path, name), text);
-    filesByNodePath.set(path, [...(filesByNodePath.get(path) ?? []), ...files]);
+    filesByNodePath.getOrInsert(path, []).push(...files);
   }
   for (const container of containers) addContainerSecrets(redactor, container, filesByNodePath);
   return redactor;

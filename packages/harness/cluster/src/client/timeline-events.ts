@@ -26,7 +26,7 @@ export function toTimelineEvents(
   centralNodes: readonly string[],
 ): readonly TimelineEvent[] {
   // The events are processed newest first, because a restarted cluster reuses fault IDs.
-  const endsByFault = new Map<number | null, readonly FaultEnd[]>();
+  const endsByFault = new Map<number | null, FaultEnd[]>();
   const nextStartByFault = new Map<number | null, number>();
   const unmatchedHealings = [...healings];
   const timelineEvents = events.toReversed().flatMap((event): readonly TimelineEvent[] => {
@@ -52,10 +52,7 @@ export function toTimelineEvents(
         });
       }
       case 'healed':
-        endsByFault.set(event.fault, [
-          ...(endsByFault.get(event.fault) ?? []),
-          takeFaultEnd(event, unmatchedHealings),
-        ]);
+        endsByFault.getOrInsert(event.fault, []).push(takeFaultEnd(event, unmatchedHealings));
         return [];
       case 'order':
         return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];

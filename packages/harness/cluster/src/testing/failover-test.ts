@@ -31,9 +31,10 @@ export function createFailoverTest(testEnvironment: Environment) {
     .extend('apis', apiNames)
     .extend('environment', { scope: 'file' }, testEnvironment)
     .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
-      const pool =
-        pools.get(environment) ?? new ClusterPool((spec) => bootTestCluster(spec, environment));
-      pools.set(environment, pool);
+      const pool = pools.getOrInsertComputed(
+        environment,
+        () => new ClusterPool((spec) => bootTestCluster(spec, environment)),
+      );
       onCleanup(() => pool.close());
       return pool;
     })

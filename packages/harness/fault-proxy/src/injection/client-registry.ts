@@ -80,8 +80,7 @@ export class ClientRegistry {
       ({ args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
     );
     const slot = this.#assignSlot(connection, owner?.pid);
-    const letter = this.#lettersBySlot.get(slot) ?? indexToLetters(this.#lettersBySlot.size);
-    this.#lettersBySlot.set(slot, letter);
+    const letter = this.#lettersBySlot.getOrInsert(slot, indexToLetters(this.#lettersBySlot.size));
     const killablePids =
       this.#killText === undefined ? undefined : findKillablePids(processes, this.#killText);
     const client = {
@@ -94,9 +93,7 @@ export class ClientRegistry {
   }
 
   #assignSlot(connection: Connection, pid = 0): string {
-    const key = `${pid} ${connection.url}`;
-    const slots = this.#slots.get(key) ?? [];
-    this.#slots.set(key, slots);
+    const slots = this.#slots.getOrInsert(`${pid} ${connection.url}`, []);
     const freeSlot = slots.indexOf(undefined);
     const slot = freeSlot === -1 ? slots.length : freeSlot;
     slots[slot] = connection;

@@ -89,8 +89,7 @@ function collectCommonPaths(
     for (const [segment, ...rest] of keys) {
       if (segment === undefined) continue;
       const path = prefix + (commonSet.has(segment) ? segment : maskSegment(segment, words));
-      const childKeys = keysByPath.get(path) ?? runs.map(() => []);
-      keysByPath.set(path, childKeys);
+      const childKeys = keysByPath.getOrInsertComputed(path, () => runs.map(() => []));
       if (rest.length > 0) childKeys[run]?.push(rest);
     }
   }

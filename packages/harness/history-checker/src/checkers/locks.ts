@@ -25,14 +25,11 @@ const leaseExpiryGraceMs = 10_000;
  * may expire late if a cluster event was in progress.
  */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
-  const attemptsByLock = new Map<string, LockAttempt[]>();
   for (const attempt of holds) {
     const reason = checkLeaseExpiry(attempt, marks);
     if (reason !== undefined) return createViolation(attempt, reason);
-    const attempts = attemptsByLock.get(attempt.lock);
-    if (attempts === undefined) attemptsByLock.set(attempt.lock, [attempt]);
-    else attempts.push(attempt);
   }
+  const attemptsByLock = Map.groupBy(holds, ({ lock }) => lock);
   for (const attempts of attemptsByLock.values()) {
     const verdict = checkMutualExclusion(attempts);
     if (verdict !== undefined) return verdict;

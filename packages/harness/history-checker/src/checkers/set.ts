@@ -43,7 +43,7 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   const repeatedIds = new Set<string>();
   for (const id of set.finalRead) (readIds.has(id) ? repeatedIds : readIds).add(id);
   const addedIds = new Set(adds.map(({ key }) => key));
-  const invented = [...readIds].filter((id) => !addedIds.has(id));
+  const invented = [...readIds.difference(addedIds)];
   // If the read returned only unknown IDs, it may have returned the wrong column or an error message. That
   // must not count as proof of lost writes.
   if (invented.length > 0 && invented.length === readIds.size) {

@@ -271,11 +271,10 @@ export class HistoryReader {
             extra: this.#readStrings(event, 'extra'),
           }
         : { node, failure: this.#readString(event, 'failure') };
-    const parts = this.#copyParts.get(node) ?? [];
+    const parts = this.#copyParts.getOrInsert(node, []);
     if (parts[0] !== undefined && ('failure' in parts[0] || 'failure' in part))
       this.#fail(`the copy of ${node} has a "failure", so it must have only one line`);
     parts.push(part);
-    this.#copyParts.set(node, parts);
   }
 
   #finishSet(event: JsonEvent): void {

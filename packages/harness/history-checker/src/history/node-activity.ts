@@ -33,11 +33,8 @@ type Period = { readonly from: number; readonly to: number };
 /** Returns each node's operations, faults and recoveries. The nodes are sorted by name, with n2 before n10. */
 export function listNodeActivity(history: History): readonly NodeActivity[] {
   const recordsByNode = new Map<string, NodeRecords>();
-  const getRecords = (node: string): NodeRecords => {
-    const records = recordsByNode.get(node) ?? { operations: [], faults: [], notes: [] };
-    recordsByNode.set(node, records);
-    return records;
-  };
+  const getRecords = (node: string): NodeRecords =>
+    recordsByNode.getOrInsertComputed(node, () => ({ operations: [], faults: [], notes: [] }));
   for (const operation of history.operations)
     getRecords(operation.node ?? '').operations.push(operation);
   for (const mark of history.marks.filter(isNodeEvent).sort((a, b) => a.at - b.at)) {

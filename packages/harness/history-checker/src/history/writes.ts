@@ -18,13 +18,10 @@ export function findLostWrites(
     ({ action, outcome }) =>
       action.kind !== 'get' && (outcome.kind === 'ok' || outcome.kind === 'unknown'),
   );
-  const finalWritersByKey = new Map<string, Operation[]>();
-  for (const write of writes) {
-    if (writtenValue(write) !== final.get(write.key)?.value) continue;
-    const finalWriters = finalWritersByKey.get(write.key) ?? [];
-    finalWriters.push(write);
-    finalWritersByKey.set(write.key, finalWriters);
-  }
+  const finalWritersByKey = Map.groupBy(
+    writes.filter((write) => writtenValue(write) === final.get(write.key)?.value),
+    ({ key }) => key,
+  );
   return writes.filter((write) => {
     if (write.outcome.kind !== 'ok') return false;
     const index = writtenIndex(write);

@@ -42,7 +42,7 @@ export function listFindings(
         remedy === undefined
           ? [warnings, `${key}: ${reason}`]
           : [errors, `${key}: ${reason}; ${remedy}`];
-      lines.set(text, (lines.get(text) ?? new Set<string>()).add(name));
+      lines.getOrInsert(text, new Set()).add(name);
     }
   }
   const format = (lines: typeof errors) =>

@@ -56,11 +56,7 @@ export async function listOutdatedCode(
     return renewal.by === 'unit' && node.predatesBuild !== true;
   };
   // Cache the searches for changed sources, because nodes share their code.
-  const results = new Map<string, string | undefined>();
-  const findCached = (key: string, find: () => string | undefined): string | undefined => {
-    if (!results.has(key)) results.set(key, find());
-    return results.get(key);
-  };
+  const changedFiles = new Map<string, string | undefined>();
   const packages = tryOrUndefined(() => findPackages(tree));
   const warnings = components.flatMap((component): readonly Hint[] => {
     const { name, program } = component;
@@ -77,7 +73,7 @@ export async function listOutdatedCode(
           : state.nodeDevDir(node.name);
       const hash = listCode(devDir)[program];
       if (hash !== undefined) {
-        const file = findCached(hash, () =>
+        const file = changedFiles.getOrInsertComputed(hash, () =>
           findEditedSource(readCode(devDir, program) ?? '', tree, dirs),
         );
         return file === undefined ? [] : [{ node, file }];
@@ -90,8 +86,9 @@ export async function listOutdatedCode(
       const hasOtherBuild =
         !isCurrent && !hasImage && program === 'etcd2' && node?.code !== undefined;
       const file =
-        findCached(`${program} ${isCurrent}`, () => findChangedFile(tree, inputs, dirs)) ??
-        (hasOtherBuild ? 'the installed build' : undefined);
+        changedFiles.getOrInsertComputed(`${program} ${isCurrent}`, () =>
+          findChangedFile(tree, inputs, dirs),
+        ) ?? (hasOtherBuild ? 'the installed build' : undefined);
       return file === undefined ? [] : [{ node, file }];
     });
     const [first] = changes;

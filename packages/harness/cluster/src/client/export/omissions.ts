@@ -84,9 +84,8 @@ export function groupByNodes<Item>(
 ): readonly (readonly [item: Item, description: string])[] {
   const nodeNamesByItem = new Map<Item, string[]>();
   for (const node of nodes) {
-    for (const item of new Set(getItems(node))) {
-      nodeNamesByItem.set(item, [...(nodeNamesByItem.get(item) ?? []), node.name]);
-    }
+    for (const item of new Set(getItems(node)))
+      nodeNamesByItem.getOrInsert(item, []).push(node.name);
   }
   return [...nodeNamesByItem].map(([item, names]) => [
     item,

@@ -62,7 +62,7 @@ export class BootMonitor {
       for (const unit of units.filter(({ name }) => isUserService(name))) {
         if (hasCrashed(unit)) await this.#reportCrash(node, unit, signal);
         if (unit.state === 'activating' && unit.detail === undefined && starting.includes(node))
-          hostsByUnit.set(unit.name, [...(hostsByUnit.get(unit.name) ?? []), node.plan.name]);
+          hostsByUnit.getOrInsert(unit.name, []).push(node.plan.name);
       }
     }
     return [...hostsByUnit].map(([unit, hosts]) => `${unit} on ${formatNodeRanges(hosts)}`);

@@ -129,10 +129,9 @@ export class BootTracker {
     const { pacer } = this.#context;
     const start = (): Promise<void> => this.#startOrExclude(name);
     // Members bypass the limit on concurrent starts, because no member becomes ready without the others.
-    const starting =
-      this.#starts.get(name) ??
-      (isCentral(node) || !this.#isPaced ? pacer.runNow(start) : pacer.run(start));
-    this.#starts.set(name, starting);
+    const starting = this.#starts.getOrInsertComputed(name, () =>
+      isCentral(node) || !this.#isPaced ? pacer.runNow(start) : pacer.run(start),
+    );
     starting.catch(() => undefined);
     return starting;
   }

@@ -70,7 +70,7 @@ export class ComposeStart {
         : member.unit?.container?.health
           ? 'be healthy'
           : 'stay up';
-      names.set(goal, [...(names.get(goal) ?? []), member.node.plan.name]);
+      names.getOrInsert(goal, []).push(member.node.plan.name);
     }
     return (
       [...names].map(([goal, nodes]) => `${formatNodeList(nodes)} to ${goal}`).join(', ') ||

@@ -275,10 +275,8 @@ function toHostPath(root: string, dir: string): string {
 
 /** Returns the directories in which a member keeps its data. The directory of the Raft log comes first. */
 function listMemberDirs(plan: NodePlan): readonly [string, ...string[]] {
-  const cached = dirsCache.get(plan);
-  if (cached !== undefined) return cached;
-  const { dataDir, walDir } = currentDataDirs(plan);
-  const dirs = walDir === undefined ? ([dataDir] as const) : ([walDir, dataDir] as const);
-  dirsCache.set(plan, dirs);
-  return dirs;
+  return dirsCache.getOrInsertComputed(plan, () => {
+    const { dataDir, walDir } = currentDataDirs(plan);
+    return walDir === undefined ? [dataDir] : [walDir, dataDir];
+  });
 }

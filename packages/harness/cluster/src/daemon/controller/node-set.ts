@@ -151,9 +151,8 @@ export class NodeSet {
     const { units = true, fresh = false, asTold = false, pidOf } = options ?? {};
     const key = [units, fresh, asTold, pidOf].join();
     const collect = () => this.collectStatus((handle) => handle.inspect(options), units);
-    const query = this.#statusQueries.get(key) ?? new SharedQuery(collect, concurrentStatusesMax);
-    this.#statusQueries.set(key, query);
-    return query.run();
+    const createQuery = () => new SharedQuery(collect, concurrentStatusesMax);
+    return this.#statusQueries.getOrInsertComputed(key, createQuery).run();
   }
 
   async collectStatus(

@@ -53,9 +53,10 @@ export class Liveness {
 
 /** Returns the shared `Liveness` for the daemon of the cluster whose state directory is `dir`. */
 export function daemonLiveness(dir: string): Liveness {
-  const liveness = livenessByDir.get(dir) ?? new Liveness(systemClock, () => probeDaemon(dir));
-  livenessByDir.set(dir, liveness);
-  return liveness;
+  return livenessByDir.getOrInsertComputed(
+    dir,
+    () => new Liveness(systemClock, () => probeDaemon(dir)),
+  );
 }
 
 /**

@@ -43,11 +43,8 @@ const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
  * development code, because it skips unknown keys and keeps unknown values.
  */
 export function getUserData(node: NodePlan): UserData {
-  const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
-  userDataCache.set(node.cloudConfig, byAddress);
-  const data = byAddress.get(node.address) ?? parseUserData(renderCloudConfig(node));
-  byAddress.set(node.address, data);
-  return data;
+  const byAddress = userDataCache.getOrInsert(node.cloudConfig, new Map());
+  return byAddress.getOrInsertComputed(node.address, () => parseUserData(renderCloudConfig(node)));
 }
 
 /** Parses the cloud-config with the node's own coreos-cloudinit, which may be development code. */

@@ -365,9 +365,7 @@ export function listChangedFileWarnings(spec: ClusterSpec, plan: ClusterPlan): r
       (isOwn || spec.kept?.includes(role) === true);
     if (!isKept || !hasChanged(cloudConfig)) continue;
     const file = `${isOwn ? name : role} ${cloudConfig.path}`;
-    const group = groups.get(file);
-    if (group === undefined) groups.set(file, { first: node, names: [name] });
-    else group.names.push(name);
+    groups.getOrInsert(file, { first: node, names: [] }).names.push(name);
   }
   return [...groups.values()].map(({ first, names }) => {
     const { text, remedy } = describeChangedFile(first, names, plan, spec);

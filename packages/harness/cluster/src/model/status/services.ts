@@ -8,18 +8,15 @@ type ServiceSummary = { readonly isUp: boolean; readonly text: string };
 
 /** The text is such as "3 containers: 2 running, 1 completed", and names the nodes in any other state. */
 export function summarizeServices({ nodes }: Pick<ClusterStatus, 'nodes'>): ServiceSummary {
-  const names = new Map<string, string[]>();
   const workers = nodes.filter(({ service }) => service !== undefined);
-  for (const node of workers) {
-    const state = formatServiceState(node);
-    names.set(state, [...(names.get(state) ?? []), node.name]);
-  }
+  const workersByState = Map.groupBy(workers, (node) => formatServiceState(node));
   const isUp = (state: string): boolean => ['running', 'healthy', 'completed'].includes(state);
-  const texts = [...names].map(
-    ([state, list]) => `${isUp(state) ? list.length : formatNodeList(list)} ${state}`,
+  const texts = [...workersByState].map(
+    ([state, list]) =>
+      `${isUp(state) ? list.length : formatNodeList(list.map(({ name }) => name))} ${state}`,
   );
   return {
-    isUp: [...names.keys()].every(isUp),
+    isUp: [...workersByState.keys()].every(isUp),
     text: `${pluralize(workers.length, 'container')}: ${texts.join(', ')}`,
   };
 }

@@ -11,13 +11,11 @@ const cache = new WeakMap<ClusterPlan, StoreInfo>();
 
 export function getStoreInfo(plan: ClusterPlan): StoreInfo {
   const { data, etcd, ports } = plan;
-  const info: StoreInfo = cache.get(plan) ?? {
+  return cache.getOrInsertComputed(plan, () => ({
     ...(etcd === undefined ? {} : { etcd }),
     ...(data === undefined ? {} : { data }),
     ...(ports === undefined ? {} : { ports }),
     ...(servesV3(plan) ? { v3: true } : {}),
     ...(effectiveFailover(plan) === 'quick' ? { failover: 'quick' as const } : {}),
-  };
-  cache.set(plan, info);
-  return info;
+  }));
 }

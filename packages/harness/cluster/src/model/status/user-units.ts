@@ -49,16 +49,12 @@ export function foldUserUnits(nodes: Nodes): readonly UnitGroup[] {
  * have only one instance.
  */
 export function labelInstances(names: readonly string[]): ReadonlyMap<string, string> {
-  const instances = new Map<string, Set<string>>();
-  for (const name of names) {
-    const pattern = name.replace(/@.+\./, '@*.');
-    instances.set(pattern, (instances.get(pattern) ?? new Set<string>()).add(name));
-  }
+  const instances = Map.groupBy(new Set(names), (name) => name.replace(/@.+\./, '@*.'));
   return new Map(
     [...instances]
-      .filter(([, units]) => units.size > 1)
+      .filter(([, units]) => units.length > 1)
       .flatMap(([pattern, units]) =>
-        [...units].map((name) => [name, `${pattern} (${units.size} units)`] as const),
+        units.map((name) => [name, `${pattern} (${units.length} units)`] as const),
       ),
   );
 }

@@ -60,8 +60,7 @@ function findDiscoveryProblem(
  * undefined if the node does not run etcd. Empty values count as unset.
  */
 export function storeVariables(node: NodePlan): Variables | undefined {
-  if (!variablesCache.has(node)) variablesCache.set(node, mergeVariables(node));
-  return variablesCache.get(node);
+  return variablesCache.getOrInsertComputed(node, mergeVariables);
 }
 
 function mergeVariables(node: NodePlan): Variables | undefined {

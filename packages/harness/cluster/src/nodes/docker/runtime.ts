@@ -228,8 +228,7 @@ export class DockerRuntime implements NodeRuntime {
 
   openTunnel({ name, address }: NodePlan, port: number): Duplex | undefined {
     if (!hasIsolatedNetwork(this.#plan)) return undefined;
-    const tunnel = this.#tunnels.get(name) ?? this.#createTunnel(name);
-    this.#tunnels.set(name, tunnel);
+    const tunnel = this.#tunnels.getOrInsertComputed(name, () => this.#createTunnel(name));
     return tunnel.connect(address, port);
   }
 

@@ -233,9 +233,7 @@ export class EtcdRun extends Run {
   }
 
   #getConnectionNumber(connection: Connection): number {
-    const number = this.#connectionNumbers.get(connection) ?? ++this.#connectionCount;
-    this.#connectionNumbers.set(connection, number);
-    return number;
+    return this.#connectionNumbers.getOrInsertComputed(connection, () => ++this.#connectionCount);
   }
 
   #getOwnerId({ connection, isPooled }: EtcdRequestSource): string {

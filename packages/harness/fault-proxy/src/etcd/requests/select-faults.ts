@@ -97,7 +97,7 @@ function findRaceClasses({ requests: namedRequests, root }: NamedRequests): read
     const group = getGroupKey(sort, parts, root);
     const until = competitor.sort === 'read' && ({ until: 'read' } as const);
     const race: RequestFault = { name, count, kind: 'overtaken', withinMs, ...until };
-    races.set(group, [...(races.get(group) ?? []), race]);
+    races.getOrInsert(group, []).push(race);
   }
   return [...races.values()].map((faults) => ({
     hasVariants: true,
@@ -183,15 +183,14 @@ function findFaultClasses({ requests: namedRequests, root }: NamedRequests): rea
   const candidates = new Map<string, Candidate>();
   for (const { request, parts } of namedRequests) {
     const name = parts.join('');
-    const existing = candidates.get(name);
-    if (existing === undefined) {
-      candidates.set(name, {
-        name,
-        group: getGroupKey(request.sort, parts, root),
-        sort: request.sort,
-        occurrences: [request],
-      });
-    } else existing.occurrences.push(request);
+    const { sort } = request;
+    const candidate = candidates.getOrInsertComputed(name, () => ({
+      name,
+      group: getGroupKey(sort, parts, root),
+      sort,
+      occurrences: [],
+    }));
+    candidate.occurrences.push(request);
   }
   return faultRules.flatMap((kind) => groupCandidates(kind, [...candidates.values()]));
 }

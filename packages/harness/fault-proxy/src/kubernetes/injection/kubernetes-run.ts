@@ -345,8 +345,10 @@ export class KubernetesRun extends Run {
    */
   #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
-    const letter = this.#lettersByCaller.get(name) ?? indexToLetters(this.#lettersByCaller.size);
-    this.#lettersByCaller.set(name, letter);
+    const letter = this.#lettersByCaller.getOrInsert(
+      name,
+      indexToLetters(this.#lettersByCaller.size),
+    );
     return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
   }
 }

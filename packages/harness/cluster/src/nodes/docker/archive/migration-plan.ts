@@ -54,8 +54,7 @@ export function planMigration(
   for (const path of changedPaths.filter((changed) => !shadowedPaths.includes(changed))) {
     const archive = findArchiveRoot(path, mounts);
     const dir = posix.dirname(archive);
-    const archives = archivesByDir.get(dir) ?? new Map<string, Set<string>>();
-    archivesByDir.set(dir, archives.set(archive, (archives.get(archive) ?? new Set()).add(path)));
+    archivesByDir.getOrInsert(dir, new Map()).getOrInsert(archive, new Set()).add(path);
   }
   return {
     deleted: relevantChanges.filter(({ Kind }) => Kind === deletedKind).map(({ Path }) => Path),

@@ -31,14 +31,12 @@ export class ImageSharer {
 
   /** Never rejects. After a failure, the nodes do not find the image in the store, and get a copy instead. */
   share(image: HostImage, nodeImage: string): Promise<void> {
-    const attempt =
-      this.#attempts.get(image.id) ??
+    return this.#attempts.getOrInsertComputed(image.id, () =>
       this.#share(image, nodeImage).catch((error: unknown) => {
         const fields = { image: image.name, error: errorMessage(error) };
         this.#options.logger.warn('cannot share the layers of an image, so nodes copy it', fields);
-      });
-    this.#attempts.set(image.id, attempt);
-    return attempt;
+      }),
+    );
   }
 
   /** Interrupts the pending attempts, and resolves once their containers are gone. */

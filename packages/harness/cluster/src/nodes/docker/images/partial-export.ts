@@ -40,13 +40,11 @@ export async function withImageExports<T>(
   use: (send: SendImage) => Promise<T>,
 ): Promise<T> {
   const archives = new Map<string, Promise<SavedArchive | undefined>>();
-  const save = (image: HostImage): Promise<SavedArchive | undefined> => {
-    // After a failure, such as a full temporary directory, the whole image is sent.
-    const archive =
-      archives.get(image.id) ?? saveArchive(engine, image, signal).catch(() => undefined);
-    archives.set(image.id, archive);
-    return archive;
-  };
+  // After a failure, such as a full temporary directory, the whole image is sent.
+  const save = (image: HostImage): Promise<SavedArchive | undefined> =>
+    archives.getOrInsertComputed(image.id, () =>
+      saveArchive(engine, image, signal).catch(() => undefined),
+    );
   try {
     return await use(async (image, skippedLayerCount, receive) => {
       const archive = skippedLayerCount === 0 ? undefined : await save(image);

@@ -188,10 +188,9 @@ export class DockerLinks {
    */
   reset(link: DirectedLink): Promise<void> {
     const key = [link.from, link.to].sort().join('>');
-    const reset =
-      this.#resets.get(key) ?? this.#resetNow(link).finally(() => this.#resets.delete(key));
-    this.#resets.set(key, reset);
-    return reset;
+    return this.#resets.getOrInsertComputed(key, () =>
+      this.#resetNow(link).finally(() => this.#resets.delete(key)),
+    );
   }
 
   async #resetNow({ from, to }: DirectedLink): Promise<void> {
