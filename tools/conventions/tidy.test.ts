@@ -313,7 +313,6 @@ describe('the source code', () => {
       'harness/cluster/src/client/rollouts.ts': 2,
       'harness/cluster/src/daemon/upgrade/upgrade-manager.ts': 1,
       'harness/cluster/src/model/state/temp-dir.ts': 1,
-      'harness/cluster/src/nodes/dry-run/units.ts': 1,
       'coreos/fleet/src/fleetctl/connection/tunnel.ts': 1,
       'harness/images/src/programs.ts': 1,
       'harness/images/src/node-download.ts': 1,

@@ -57,7 +57,7 @@ export class UnitLogs {
 
   /** Whether the unit has, or had, a log on at least one node. */
   get seen(): boolean {
-    return [...this.#logs.values()].some(({ source }) => source.seen);
+    return this.#logs.values().some(({ source }) => source.seen);
   }
 
   /**

@@ -96,10 +96,7 @@ let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
 let bootCallerSignal: AbortSignal | undefined;
 /** Incoming calls wait for `ready`, until the daemon has adopted any nodes that a previous daemon left running. */
-let markReady: () => void = () => undefined;
-const ready = new Promise<void>((resolve) => {
-  markReady = resolve;
-});
+const ready: PromiseWithResolvers<void> = Promise.withResolvers();
 const boot = new SharedBoot(async (context) => {
   bootCallerSignal = context.signal;
   try {
@@ -325,7 +322,7 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
         remedies: [`corral start ${state.name}  # starts it again`],
       });
     }
-    await ready;
+    await ready.promise;
   }
   return dispatchCall(handlers, call, params, context).catch((error: unknown) => {
     // Log the stack trace, because the caller only receives the error's message.
@@ -431,7 +428,7 @@ async function main(): Promise<void> {
   logLimiter = new LogLimiter({ state, clock: systemClock, logger });
   await openDashboard();
   if (mode === 'adopt') await controller.adopt();
-  markReady();
+  ready.resolve();
   if (owner !== undefined) watchOwner(owner);
   watchStateDir(secret);
   // Shut down if no boot request arrives in time. That happens if the command that started this

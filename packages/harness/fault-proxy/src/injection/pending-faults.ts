@@ -39,13 +39,10 @@ export class PendingFaults {
     const pattern = globToRegExp(name);
     let remaining = count;
     const matches = (requestName: string): boolean => pattern.test(requestName) && --remaining <= 0;
-    let cancel = (): boolean => false;
-    const triggered = new Promise<RecordedRequest>((resolve) => {
-      const trigger = { name, kind, matches, times: 1, onEnd: resolve };
-      this.#triggers.add(trigger);
-      cancel = () => this.#triggers.delete(trigger);
-    });
-    return { came: triggered, cancel };
+    const { promise: triggered, resolve: onEnd } = Promise.withResolvers<RecordedRequest>();
+    const trigger = { name, kind, matches, times: 1, onEnd };
+    this.#triggers.add(trigger);
+    return { came: triggered, cancel: () => this.#triggers.delete(trigger) };
   }
 
   /**

@@ -146,18 +146,17 @@ export async function waitUnlessDiskFails(
     (await handle.inspect({ units: false })).state === 'running';
   const isRunningWithError = async (): Promise<boolean> =>
     findFault()?.isError === true && (await isRunning());
-  let resolveBlocked: () => void = () => undefined;
-  const blocked = new Promise<void>((resolve) => (resolveBlocked = resolve));
+  const blocked: PromiseWithResolvers<void> = Promise.withResolvers();
   const check = async (): Promise<void> => {
-    if (findFault()?.problem === 'stalled' && (await isRunning())) resolveBlocked();
+    if (findFault()?.problem === 'stalled' && (await isRunning())) blocked.resolve();
     if ((await isRunningWithError()) && (await findLoggedProblem(handle)) !== undefined)
-      resolveBlocked();
+      blocked.resolve();
   };
   const timer = clock.every(diskErrorPollMs, () => void check().catch(() => undefined), {
     background: true,
   });
   try {
-    await Promise.race([booted, blocked]);
+    await Promise.race([booted, blocked.promise]);
   } catch (error) {
     if (!(await isRunningWithError())) throw error;
   } finally {

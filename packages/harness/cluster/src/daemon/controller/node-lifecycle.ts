@@ -251,13 +251,11 @@ export class NodeLifecycle {
    */
   async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
     const { clock } = this.#options;
-    let booted = Promise.resolve();
-    const stopped = new Promise<NodeStopResult>((resolve) => {
-      booted = handle.reboot(resolve);
-      // Also resolve `stopped` if the reboot fails early. `#waitForBoot` then throws the error.
-      booted.finally(() => resolve(cleanStop)).catch(() => undefined);
-    });
-    await stopWithProgress(handle, () => stopped, { clock, warn });
+    const stopped = Promise.withResolvers<NodeStopResult>();
+    const booted = handle.reboot(stopped.resolve);
+    // Also resolve `stopped` if the reboot fails early. `#waitForBoot` then throws the error.
+    booted.finally(() => stopped.resolve(cleanStop)).catch(() => undefined);
+    await stopWithProgress(handle, () => stopped.promise, { clock, warn });
     void this.#nodes.publisher.refresh();
     await this.#waitForBoot(handle.plan.name, booted, 'reboot');
   }

@@ -95,7 +95,7 @@ export class RequestFaultTracker {
 
   #evictIfFull(): void {
     if (this.#tracked.size < trackedMax) return;
-    const oldest = [...this.#tracked.values()].find(({ done }) => done.signal.aborted);
+    const oldest = this.#tracked.values().find(({ done }) => done.signal.aborted);
     if (oldest === undefined) {
       const message = `too many request faults: ${trackedMax} are already waiting for a matching request`;
       throw new ClusterError('E_FAILED', message, { remedies: ['corral fault heal --all'] });

@@ -71,16 +71,15 @@ export class StartPacer {
 
   /** Runs `start` once a slot is free, in the order of the calls. */
   run(start: () => Promise<void>): Promise<void> {
-    const finished = new Promise<void>((resolve) => {
-      this.#queue.push(() => resolve(this.runNow(start)));
-    });
+    const finished: PromiseWithResolvers<void> = Promise.withResolvers();
+    this.#queue.push(() => finished.resolve(this.runNow(start)));
     this.#startQueued();
     if (this.#queue.length > 0 && this.#checkTimer === undefined) {
       this.#lastProgressAt = this.#options.clock.now();
       this.#scheduleCheck();
       void this.#updateCoreCount();
     }
-    return finished;
+    return finished.promise;
   }
 
   /** Runs `start` at once, even if no slot is free. The start still counts toward the limit. */

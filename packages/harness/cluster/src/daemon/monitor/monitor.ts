@@ -1,5 +1,6 @@
 // Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
 // The daemon reports faults and node actions to it as they happen.
+import { once } from 'node:events';
 import { errorFields, errorMessage, notObserved } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
@@ -145,9 +146,7 @@ export class StatusMonitor {
     const unsubscribe = this.log.listen((event) => emit({ kind: 'event', event }));
     this.#watchers.add(emit);
     if (!this.#isRunning) void this.#run();
-    await new Promise<void>((resolve) => {
-      signal.addEventListener('abort', () => resolve(), { once: true });
-    });
+    await once(signal, 'abort');
     unsubscribe();
     this.#watchers.delete(emit);
     if (this.#watchers.size === 0) this.#wake();

@@ -30,16 +30,13 @@ export class MemberProcess {
   constructor(options: BareNodeOptions, nodeOptions: readonly string[]) {
     const { plan, root, logDir } = options;
     for (const dir of [root, logDir]) mkdirSync(dir, { recursive: true });
-    let onReady = (): void => undefined;
-    const ready = new Promise<void>((resolve) => {
-      onReady = resolve;
-    });
+    const ready: PromiseWithResolvers<void> = Promise.withResolvers();
     const log = openSync(join(logDir, `${storeUnit}.log`), 'a');
     try {
       this.#child = spawnGuarded(buildCommand(options, nodeOptions), log, {
         cwd: root,
         env: buildEnvironment(options),
-        onReady,
+        onReady: ready.resolve,
       });
     } finally {
       closeSync(log);
@@ -52,7 +49,7 @@ export class MemberProcess {
     }).then((reason) => {
       this.#exitReason = reason;
     });
-    const serving = plan.etcd === undefined ? ready : this.#waitForResponse(options);
+    const serving = plan.etcd === undefined ? ready.promise : this.#waitForResponse(options);
     this.started = Promise.race([serving, this.exited]);
   }
 

@@ -65,9 +65,9 @@ async function handleCommand(command: ProxyCommand): Promise<unknown> {
       faultProxy.cancelAll();
       return undefined;
     case 'unwatched':
-      return [...proxies.values()].reduce((sum, proxy) => sum + proxy.unwatchedCount, 0);
+      return proxies.values().reduce((sum, proxy) => sum + proxy.unwatchedCount, 0);
     case 'used':
-      return [...proxies.values()].some((proxy) => proxy.isUsed);
+      return proxies.values().some((proxy) => proxy.isUsed);
     case 'ports':
       return serveLocalPorts(command.ports, { ...dependencies, route });
     case 'route':

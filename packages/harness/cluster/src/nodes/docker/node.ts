@@ -95,9 +95,9 @@ export class DockerNode implements NodeHandle {
   readonly application: ContainerApplication;
   readonly unitFaults: ContainerUnitFaults;
   readonly stateCache: RunningStateCache;
-  readonly imagesLoaded: Promise<void>;
+  readonly #imagesLoaded: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly imagesLoaded = this.#imagesLoaded.promise;
   plan: NodePlan;
-  #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
   readonly #images: NodeImages;
   readonly #options: DockerNodeOptions;
@@ -130,7 +130,6 @@ export class DockerNode implements NodeHandle {
     this.stateCache = new RunningStateCache(options.clock, () => this.#readState());
     this.cluster = options.key.name;
     this.plan = options.node;
-    this.imagesLoaded = new Promise((resolve) => (this.#onImagesLoaded = resolve));
     this.#factory = new NodeContainerFactory(options);
     this.#images = new NodeImages(options);
     this.containerName = this.#factory.name;
@@ -528,7 +527,7 @@ export class DockerNode implements NodeHandle {
   ): Promise<void> {
     await this.#options.onStarted(this.plan);
     await images?.complete().finally(throwIfCanceled);
-    this.#onImagesLoaded();
+    this.#imagesLoaded.resolve();
     // There is no boot report if the node was already running, or if it rebooted itself. In that
     // case, run `wait-ready` on the node.
     const readiness =

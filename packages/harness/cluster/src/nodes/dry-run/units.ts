@@ -1,6 +1,6 @@
 // Predicts which units a process node would start, skip or reject. Writes the unit files to a
 // temporary directory and applies the supervisor's rules to them, without starting anything.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { applyPlan, rootTarget } from '@corral/cloudinit';
@@ -22,30 +22,27 @@ export async function dryRunUnits(
   steps: readonly Step[],
   hostname = 'localhost',
 ): Promise<readonly DryRunUnit[]> {
-  const root = mkdtempSync(join(tmpdir(), 'corral-forecast-'));
-  try {
-    writeShippedUnits(root);
-    writeShippedFiles(root, {});
-    const commands: UnitCommand[] = [];
-    const baseTarget = rootTarget({ root });
-    const target: Target = {
-      ...baseTarget,
-      writeFile: ({ path, bytes, mode }) =>
-        baseTarget.writeFile({ path, bytes: redactContents(path, bytes), mode, owner: '' }),
-      command: (command, unit) => {
-        commands.push({ command, unit });
-        return Promise.resolve('done');
-      },
-    };
-    const kinds: readonly Step['kind'][] = ['file', 'mask', 'unmask', 'enable', 'unit-command'];
-    const relevantSteps = steps.filter(({ kind }) => kinds.includes(kind));
-    await applyPlan(relevantSteps, target, { onFailure: () => undefined });
-    const specifiers = { hostname, machineId, bootId: machineId };
-    const isOwnServer = (path: string): boolean => isBuiltinServer(path, root, programs);
-    return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
-  } finally {
-    rmSync(root, { recursive: true, force: true });
-  }
+  using tempDir = mkdtempDisposableSync(join(tmpdir(), 'corral-forecast-'));
+  const root = tempDir.path;
+  writeShippedUnits(root);
+  writeShippedFiles(root, {});
+  const commands: UnitCommand[] = [];
+  const baseTarget = rootTarget({ root });
+  const target: Target = {
+    ...baseTarget,
+    writeFile: ({ path, bytes, mode }) =>
+      baseTarget.writeFile({ path, bytes: redactContents(path, bytes), mode, owner: '' }),
+    command: (command, unit) => {
+      commands.push({ command, unit });
+      return Promise.resolve('done');
+    },
+  };
+  const kinds: readonly Step['kind'][] = ['file', 'mask', 'unmask', 'enable', 'unit-command'];
+  const relevantSteps = steps.filter(({ kind }) => kinds.includes(kind));
+  await applyPlan(relevantSteps, target, { onFailure: () => undefined });
+  const specifiers = { hostname, machineId, bootId: machineId };
+  const isOwnServer = (path: string): boolean => isBuiltinServer(path, root, programs);
+  return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
 }
 
 /**

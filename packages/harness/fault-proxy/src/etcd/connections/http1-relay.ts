@@ -94,9 +94,7 @@ export class Http1Relay {
 
   #createPendingRequest({ startLine, headers }: MessageHead): PendingRequest {
     const [method = '', target = ''] = startLine.split(' ');
-    const url = URL.canParse(target, 'http://member')
-      ? new URL(target, 'http://member')
-      : undefined;
+    const url = URL.parse(target, 'http://member') ?? undefined;
     const head = url && {
       method,
       url,

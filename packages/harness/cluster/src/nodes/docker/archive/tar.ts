@@ -19,9 +19,7 @@ export async function createTar(files: readonly ArchiveFile[]): Promise<Buffer> 
     archive.entry({ name: path.replace(/^\//, ''), mode, uid, gid: uid }, text);
   }
   archive.finalize();
-  const chunks: Buffer[] = [];
-  for await (const chunk of archive) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+  return Buffer.concat((await Array.fromAsync(archive)) as Buffer[]);
 }
 
 export async function readSingleFile(archive: NodeJS.ReadableStream): Promise<string> {
@@ -114,9 +112,7 @@ class ByteReader {
   }
 
   async read(size: number): Promise<Buffer> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of this.readChunks(size)) chunks.push(chunk);
-    return Buffer.concat(chunks);
+    return Buffer.concat(await Array.fromAsync(this.readChunks(size)));
   }
 
   async close(): Promise<void> {

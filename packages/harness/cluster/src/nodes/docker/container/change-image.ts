@@ -1,6 +1,7 @@
 // Switches a stopped node to another image. A container's image cannot change, so a new container
 // receives the node's files and then takes over the old container's name.
 import { posix } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
 import { imageLabel } from '@corral/images';
@@ -252,9 +253,7 @@ async function readDeletedList(
  */
 async function deletePaths(container: Docker.Container, paths: readonly string[]): Promise<void> {
   const { Path: entrypoint } = await container.inspect();
-  const entrypointArchive: Buffer[] = [];
-  for await (const chunk of toByteStream(await container.getArchive({ path: entrypoint })))
-    entrypointArchive.push(chunk);
+  const entrypointArchive = await buffer(await container.getArchive({ path: entrypoint }));
   const script = [
     '#!/bin/sh',
     'umount -l /etc/hosts /etc/hostname 2>/dev/null',
@@ -276,7 +275,7 @@ async function deletePaths(container: Docker.Container, paths: readonly string[]
       `files that the node had deleted could not be deleted from the new image (exit code ${code})`,
     );
   }
-  await container.putArchive(Buffer.concat(entrypointArchive), { path: posix.dirname(entrypoint) });
+  await container.putArchive(entrypointArchive, { path: posix.dirname(entrypoint) });
 }
 
 function toByteStream(stream: NodeJS.ReadableStream): AsyncIterable<Buffer> {

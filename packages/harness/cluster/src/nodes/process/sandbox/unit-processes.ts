@@ -80,10 +80,7 @@ export class UnitProcesses implements ProcessManager {
     ];
     const sandboxed: SandboxedProcess = { program: undefined, pendingSignals: [] };
     const startup = { problem: '' };
-    let markStarted = (): void => undefined;
-    const programStarted = new Promise<void>((resolve) => {
-      markStarted = resolve;
-    });
+    const programStarted: PromiseWithResolvers<void> = Promise.withResolvers();
     const { setup, ...baseRequest } = request;
     const child = startProcess(
       {
@@ -98,7 +95,7 @@ export class UnitProcesses implements ProcessManager {
         runHandshake(pipe, commandScript(request, setup), {
           onPid: (namespacePid) => this.#attach(child.pid ?? 0, sandboxed, namespacePid),
           onProblem: (problem) => (startup.problem = problem),
-          onRun: markStarted,
+          onRun: programStarted.resolve,
         });
       },
     );
@@ -108,7 +105,7 @@ export class UnitProcesses implements ProcessManager {
       const rejection = this.#sandbox.takeRejection(request.environment['INVOCATION_ID'] ?? '');
       return rejection === undefined ? exit : { ...exit, refusal: rejection };
     });
-    return { pid: child.pid, exited, begun: programStarted };
+    return { pid: child.pid, exited, begun: programStarted.promise };
   }
 
   canStart(): boolean {
