@@ -95,9 +95,6 @@ export function uncheckedRemedy(text: string): Remedy {
   return text as Remedy;
 }
 
-export function joinRemedies(
-  remedies: readonly Remedy[],
-  separator: ' && ' | '; ' = ' && ',
-): Remedy {
-  return uncheckedRemedy(remedies.join(separator));
+export function joinRemedies(remedies: readonly Remedy[]): Remedy {
+  return uncheckedRemedy(remedies.join(' && '));
 }

@@ -14,8 +14,8 @@ type Rejection = { readonly kind: 'rejected'; readonly reason: string };
 const lockName = '.corral-lock';
 
 /** Claims a new or empty directory, whose path must be absolute. Throws a system error if it cannot write there. */
-export function claimDir(dir: string, mode?: number): DirClaim | Rejection {
-  const topmostCreated = makeDirs(dir, mode);
+export function claimDir(dir: string): DirClaim | Rejection {
+  const topmostCreated = makeDirs(dir);
   const lock = join(dir, lockName);
   const findContent = (): Rejection | undefined => {
     const name = readdirSync(dir).find((entry) => entry !== lockName);

@@ -14,11 +14,8 @@ const chunkBytes = 64 * 1024;
  * add which input it was.
  */
 export class TooLargeError extends CodedError<'E_TOO_LARGE'> {
-  readonly bytesMax: number;
-
   constructor(bytesMax: number) {
     super('E_TOO_LARGE', `larger than the limit of ${describeLimit(bytesMax)}`);
-    this.bytesMax = bytesMax;
   }
 }
 

@@ -43,12 +43,8 @@ export function listFdPaths(pid: number): readonly string[] {
 }
 
 /** Returns undefined if the process has exited or belongs to another user. Throws if no file descriptor is free. */
-export function readProcFile(
-  pid: number,
-  name: string,
-  encoding: BufferEncoding = 'utf8',
-): string | undefined {
-  return tryUnlessExhausted(() => readFileSync(`/proc/${pid}/${name}`, encoding));
+export function readProcFile(pid: number, name: string): string | undefined {
+  return tryUnlessExhausted(() => readFileSync(`/proc/${pid}/${name}`, 'utf8'));
 }
 
 /**

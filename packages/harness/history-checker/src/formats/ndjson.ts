@@ -24,11 +24,9 @@ export type HistoryFile = { readonly meta: HistoryMetadata; readonly history: Hi
 /** Thrown for a line that is not valid in a history file. `line` is 1-based. */
 export class HistoryFormatError extends Error {
   override readonly name = 'HistoryFormatError';
-  readonly line: number;
 
   constructor(line: number, message: string) {
     super(`line ${line}: ${message}`);
-    this.line = line;
   }
 }
 

@@ -10,7 +10,6 @@ import type {
 const eventsMax = 10_000;
 
 export class EventLog {
-  readonly #max: number;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   #events: ClusterEvent[] = [];
   #nextId: number;
@@ -19,9 +18,8 @@ export class EventLog {
    * `firstId` must exceed every ID from earlier logs of the same cluster. Pass the current time in
    * milliseconds.
    */
-  constructor(firstId: number, max = eventsMax) {
+  constructor(firstId: number) {
     this.#nextId = firstId;
-    this.#max = max;
   }
 
   get all(): readonly ClusterEvent[] {
@@ -34,7 +32,7 @@ export class EventLog {
     this.#nextId += 1;
     this.#events.push(event);
     // Trim only occasionally, because it copies all retained events.
-    if (this.#events.length >= this.#max * 1.1) this.#events = this.#events.slice(-this.#max);
+    if (this.#events.length >= eventsMax * 1.1) this.#events = this.#events.slice(-eventsMax);
     for (const listener of this.#listeners) listener(event);
     return event;
   }

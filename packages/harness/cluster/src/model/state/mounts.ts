@@ -38,8 +38,8 @@ export function formatFstab(mounts: readonly Mount[], mountInfo: string): string
 }
 
 /** Returns the paths of all mount points, which may be directories or files. */
-export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
-  return new Set(parseMountTable(mountInfo).map(({ path }) => path));
+export function mountPoints(): ReadonlySet<string> {
+  return new Set(parseMountTable(readMountTable()).map(({ path }) => path));
 }
 
 /**

@@ -9,14 +9,13 @@ export type ArchiveFile = {
   readonly path: string;
   readonly text: string;
   readonly mode?: number;
-  readonly uid?: number;
 };
 
 /** Builds an archive to extract at `/` with `putArchive`. */
 export async function createTar(files: readonly ArchiveFile[]): Promise<Buffer> {
   const archive = pack();
-  for (const { path, text, mode = 0o644, uid = 0 } of files) {
-    archive.entry({ name: path.replace(/^\//, ''), mode, uid, gid: uid }, text);
+  for (const { path, text, mode = 0o644 } of files) {
+    archive.entry({ name: path.replace(/^\//, ''), mode, uid: 0, gid: 0 }, text);
   }
   archive.finalize();
   return Buffer.concat((await Array.fromAsync(archive)) as Buffer[]);

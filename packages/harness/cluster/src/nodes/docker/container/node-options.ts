@@ -1,6 +1,6 @@
 // The dependencies and callbacks of a container node.
 import type { Engine } from '@corral/images/engine';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock } from '@corral/kit';
 import type { ClusterPlan, ImageRule, NodePlan } from '../../../model/plan/cluster-plan.js';
 import type { ClusterKey } from '../engine/labels.js';
 import type { HostImage } from '../layer-program/protocol.js';
@@ -35,5 +35,4 @@ export type DockerNodeOptions = {
   /** Called with the node's new plan when its etcd is found to be reconfigured. Never rejects. */
   readonly onStoreChange: (node: NodePlan) => Promise<void>;
   readonly clock: Clock;
-  readonly logger: Logger;
 };

@@ -3,7 +3,6 @@
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemClock } from '@corral/kit';
-import type { Clock } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import {
   clusterFilter,
@@ -170,22 +169,18 @@ async function liftDiskLimits(engine: Engine, key: ClusterKey): Promise<void> {
  * resource can appear late if the process that requested it died while Docker was creating it. Throws
  * ClusterError E_FAILED if some remain.
  */
-export async function destroyCluster(
-  engine: Engine,
-  key: ClusterKey,
-  clock: Clock = systemClock,
-): Promise<ClusterResources> {
+export async function destroyCluster(engine: Engine, key: ClusterKey): Promise<ClusterResources> {
   const removed: { containers: string[]; volumes: string[]; networks: string[] } = {
     containers: [],
     volumes: [],
     networks: [],
   };
   await liftDiskLimits(engine, key);
-  const deadline = clock.now() + destroyTimeoutMs;
+  const deadline = systemClock.now() + destroyTimeoutMs;
   for (;;) {
     const resources = await listResources(engine, clusterFilter(key));
     if (Object.values(resources).every((list) => list.length === 0)) return removed;
-    if (clock.now() > deadline) break;
+    if (systemClock.now() > deadline) break;
     await Promise.all(resources.containers.map((id) => removeContainer(engine, id)));
     await Promise.all(resources.networks.map((id) => removeNetwork(engine, id)));
     await Promise.all(resources.volumes.map((name) => removeVolume(engine, name)));
@@ -193,7 +188,7 @@ export async function destroyCluster(
       removed[kind].push(...resources[kind].filter((id) => !removed[kind].includes(id)));
     }
     // Docker does not wait for a removal that was already in progress, so pause before checking again.
-    await clock.sleep(20);
+    await systemClock.sleep(20);
   }
   throw new ClusterError(
     'E_FAILED',

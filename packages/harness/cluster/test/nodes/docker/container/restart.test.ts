@@ -1,5 +1,5 @@
 // Tests pausing a node, and restarting a node or one of its units, using a fake Docker daemon.
-import { silentLogger, systemClock } from '@corral/kit';
+import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
@@ -50,7 +50,6 @@ function createNodeOptions(
     onStoreChange: () => Promise.resolve(),
     onResumed: noop,
     clock,
-    logger: silentLogger,
   };
 }
 
