@@ -63,10 +63,6 @@ export function requireFreeSpace(
  * Docker daemon may access `dir`.
  */
 async function freeBytes(dir: string): Promise<number | undefined> {
-  try {
-    const { bavail, bsize } = await statfs(dir);
-    return bavail * bsize;
-  } catch {
-    return undefined;
-  }
+  const stats = await statfs(dir).catch(() => undefined);
+  return stats && stats.bavail * stats.bsize;
 }

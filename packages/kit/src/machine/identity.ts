@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 
 /** Returns the user ID of this process, or 0 on systems without user IDs. */
 export function currentUserId(): number {
@@ -12,20 +13,12 @@ export function currentUserId(): number {
 
 /** Returns the user's home directory, or a per-user temporary directory if the user has none. */
 export function homeDirectory(): string {
-  try {
-    return homedir();
-  } catch {
-    return join(tmpdir(), `home-${currentUserId()}`);
-  }
+  return tryOrUndefined(homedir) ?? join(tmpdir(), `home-${currentUserId()}`);
 }
 
 /** Reads /etc/machine-id (machine-id(5)). Returns undefined if the machine has none. */
 export function localMachineId(): string | undefined {
-  try {
-    return readFileSync('/etc/machine-id', 'utf8').trim();
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => readFileSync('/etc/machine-id', 'utf8').trim());
 }
 
 /**
@@ -38,9 +31,5 @@ export function defaultInterface(routes: string = readRouteTable()): string | un
 }
 
 function readRouteTable(): string {
-  try {
-    return readFileSync('/proc/net/route', 'utf8');
-  } catch {
-    return '';
-  }
+  return tryOrUndefined(() => readFileSync('/proc/net/route', 'utf8')) ?? '';
 }

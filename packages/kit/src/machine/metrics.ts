@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 
 /** The `name="value"` pairs that go between a sample's braces, or '' for no labels. */
 type Labels = string;
@@ -158,9 +159,5 @@ export function fileDescriptorsMax(): number {
 
 /** Returns '' on systems other than Linux. */
 function readLimits(): string {
-  try {
-    return readFileSync('/proc/self/limits', 'utf8');
-  } catch {
-    return '';
-  }
+  return tryOrUndefined(() => readFileSync('/proc/self/limits', 'utf8')) ?? '';
 }

@@ -13,6 +13,7 @@ import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Remedy } from '../errors/remedies.js';
 import { shortenSocketPath } from '../sockets/unix-sockets.js';
 import type { Suggestion } from '../errors/suggestions.js';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 
 /**
  * The longest call that the server accepts before it closes the connection. It must fit a code
@@ -190,11 +191,7 @@ function computeProof(secret: string, challenge: string): string {
 }
 
 function parseCall(text: string, codec: CallCodec): Call | undefined {
-  try {
-    return codec.readCall(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => codec.readCall(JSON.parse(text)));
 }
 
 function toErrorPayload(error: unknown): ErrorPayload {

@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { readPemFile } from './pem.js';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 
 const systemBundles = [
   '/etc/ssl/certs/ca-certificates.crt',
@@ -28,7 +29,6 @@ export function trustedCertificates(
   const fileCerts = file === '' ? undefined : readOrUndefined(file);
   const systemCerts = file === '' || directories.length === 0 ? readSystemBundle() : undefined;
   const pemTexts = new Set([fileCerts, systemCerts, ...directories.flatMap(readDirectory)]);
-  pemTexts.delete(undefined);
   const roots = systemCerts === undefined ? rootCertificates : [];
   return [...[...pemTexts].filter((text) => text !== undefined), ...roots];
 }
@@ -42,20 +42,11 @@ function readSystemBundle(): string | undefined {
 }
 
 function readDirectory(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-      .map((name) => readOrUndefined(join(directory, name)))
-      .filter((text) => text !== undefined && text.includes('BEGIN CERTIFICATE'))
-      .map((text) => text ?? '');
-  } catch {
-    return [];
-  }
+  return (tryOrUndefined(() => readdirSync(directory)) ?? [])
+    .map((name) => readOrUndefined(join(directory, name)) ?? '')
+    .filter((text) => text.includes('BEGIN CERTIFICATE'));
 }
 
 function readOrUndefined(path: string): string | undefined {
-  try {
-    return readPemFile(path);
-  } catch {
-    return undefined;
-  }
+  return tryOrUndefined(() => readPemFile(path));
 }

@@ -1,5 +1,6 @@
 // Chooses the runtime (processes or containers) of a new cluster, and creates the provider and the
 // node access that match a cluster's runtime.
+import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { findEngine } from '@corral/images/engine';
 import { findEngineForNodes } from './docker/engine/usable-engine.js';
@@ -88,11 +89,7 @@ class FallbackProvider extends ProcessProvider {
 }
 
 export function createProviderFromState(state: ClusterState): ClusterProvider {
-  try {
-    return createProvider(state.readPlan());
-  } catch {
-    return new FallbackProvider();
-  }
+  return tryOrUndefined(() => createProvider(state.readPlan())) ?? new FallbackProvider();
 }
 
 export function openAccess(options: AccessOptions): NodeAccess {

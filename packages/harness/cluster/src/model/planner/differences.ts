@@ -1,7 +1,7 @@
 // Describes how an existing cluster differs from the requested spec, and suggests commands that
 // reconcile them without losing data.
 import { resolve } from 'node:path';
-import { ClusterError, joinRemedies } from '@corral/kit';
+import { ClusterError, joinRemedies, tryOrUndefined } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { readCloudConfig } from '../plan/cloud-config.js';
 import {
@@ -375,11 +375,7 @@ export function listChangedFileWarnings(spec: ClusterSpec, plan: ClusterPlan): r
 
 function hasChanged({ file, path, text }: CloudConfigFile): boolean {
   if (path === undefined) return false;
-  try {
-    return readCloudConfig(file, path).text !== text;
-  } catch {
-    return false;
-  }
+  return tryOrUndefined(() => readCloudConfig(file, path).text !== text) ?? false;
 }
 
 export function clusterExistsError(

@@ -1,6 +1,6 @@
 // The adapter for Corral's etcd, which uses the HTTP API of etcd 2.3. See api.md and members_api.md
 // in the etcd 2.3 documentation.
-import { memberProbePath, parseMemberProbe, systemClock } from '@corral/kit';
+import { memberProbePath, parseMemberProbe, systemClock, tryOrUndefined } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import {
   httpProbe,
@@ -173,9 +173,5 @@ type RaftVariables = {
 };
 
 function parseJsonObject(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return { ...(JSON.parse(text) as object) };
-  } catch {
-    return {};
-  }
+  return { ...tryOrUndefined(() => JSON.parse(text) as object) };
 }

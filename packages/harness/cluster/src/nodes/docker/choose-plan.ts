@@ -2,7 +2,7 @@
 import { statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isRootless, readEngineInfo, runsInVm } from '@corral/images';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, tryOrUndefined } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
@@ -116,10 +116,6 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
 }
 
 function readFreeBytes(path: string): number | undefined {
-  try {
-    const { bavail, bsize } = statfsSync(path);
-    return bavail * bsize;
-  } catch {
-    return undefined;
-  }
+  const stats = tryOrUndefined(() => statfsSync(path));
+  return stats && stats.bavail * stats.bsize;
 }

@@ -13,6 +13,7 @@ import {
   listPids,
   requireSpawned,
   systemErrorCode,
+  tryOrUndefined,
 } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
@@ -186,12 +187,9 @@ export function findFirstChild(pid: number): number | undefined {
   return listPids().find((child) => describeProcess(child)?.parentPid === pid);
 }
 
+/** Does nothing if the process has already exited. */
 function trySignal(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch {
-    // The process has already exited.
-  }
+  tryOrUndefined(() => process.kill(pid, name));
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
 import type { Mount } from '../../../model/state/mounts.js';
 import { ensureDirInRoot, runtimeDir, bindReadWrite } from './mount-points.js';
 
@@ -48,12 +49,9 @@ export function prepareRejectionsMount(nodeDir: string): Mount {
 export function takeRejection(nodeDir: string, invocationId: string): string | undefined {
   if (invocationId === '') return undefined;
   const path = join(nodeDir, 'inside', dirName, invocationId);
-  let fd: number;
-  try {
-    fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  } catch {
-    return undefined;
-  }
+  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+  const fd = tryOrUndefined(() => openSync(path, flags));
+  if (fd === undefined) return undefined;
   try {
     if (!fstatSync(fd).isFile()) return undefined;
     const buffer = Buffer.alloc(bytesMax);
