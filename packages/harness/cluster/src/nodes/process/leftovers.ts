@@ -5,17 +5,14 @@ import { listProcessesWithVariable, signalProcesses } from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import { nodeMarkerVariable } from './environment/node-environment.js';
 
-type Leftover = ProcessIdentity & {
-  readonly clusterDir: string;
-  readonly node: string;
-};
+type Leftover = ProcessIdentity & { readonly clusterDir: string };
 
 /** Returns the processes of the cluster in `dir`, and of all clusters under it. */
 export function findLeftovers(dir: string): readonly Leftover[] {
   return listProcessesWithVariable(nodeMarkerVariable).flatMap(({ value, ...identity }) => {
-    const [clusterDir = '', node = ''] = value.split('#');
+    const [clusterDir = ''] = value.split('#');
     const isInDir = clusterDir === dir || clusterDir.startsWith(`${dir}/`);
-    return isInDir ? { ...identity, clusterDir, node } : [];
+    return isInDir ? { ...identity, clusterDir } : [];
   });
 }
 
