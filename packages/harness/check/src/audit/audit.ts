@@ -3,7 +3,7 @@
 import { ClusterError, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
-import { eventually } from '../waits.js';
+import { eventually } from '../workload/waits.js';
 import type { ApiAudit, AuditOptions } from './context.js';
 import { createV2Audit } from './v2-audit.js';
 import { createV3Audit } from './v3-audit.js';

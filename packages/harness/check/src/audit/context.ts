@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Prng } from '@corral/kit';
 import type { CheckSettings } from '../engine/schedule.js';
-import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { hold } from '../workload/waits.js';
 import { Ledger } from './ledger.js';
 
 export type AuditOptions = {

@@ -8,8 +8,8 @@ import { choose, errorMessage, runAfterIo, systemClock } from '@corral/kit';
 import type { Prng, Timer } from '@corral/kit';
 import { rpcs } from '@corral/v3-protocol';
 import type { Rpc, RpcName } from '@corral/v3-protocol';
-import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { hold } from '../workload/waits.js';
 import { retryDelayMs } from './context.js';
 
 export type { RequestOf, ResponseOf };

@@ -1,8 +1,8 @@
 // The audited clients of the v2 API that write, read and refresh keys, and their assembly with the watchers.
 import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { hold } from '../workload/waits.js';
 import { groupCount, longTimeoutMs, retryDelayMs, writeTimeoutMs } from './context.js';
 import type { ApiAudit, AuditClient, AuditOptions } from './context.js';
 import { V2Context, clockSlackMs } from './v2-context.js';

@@ -2,7 +2,7 @@
 // Their keys are outside the ledger's directory. Each has one writer, which therefore knows the expected state.
 import type { Prng } from '@corral/kit';
 import { failures } from '@corral/v3-protocol';
-import { hold } from '../waits.js';
+import { hold } from '../workload/waits.js';
 import { longTimeoutMs } from './context.js';
 import type { AuditClient } from './context.js';
 import { CallError, isCallError } from './grpc-connection.js';

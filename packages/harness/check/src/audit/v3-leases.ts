@@ -3,7 +3,7 @@
 import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { failures } from '@corral/v3-protocol';
-import { hold } from '../waits.js';
+import { hold } from '../workload/waits.js';
 import type { AuditClient } from './context.js';
 import { isCallError } from './grpc-connection.js';
 import type { GrpcConnection } from './grpc-connection.js';

@@ -2,8 +2,8 @@
 // progress notifications, stops reading for a while, and resumes each watch from where it was.
 import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { hold } from '../workload/waits.js';
 import { longTimeoutMs } from './context.js';
 import type { AuditClient } from './context.js';
 import { CallError } from './grpc-connection.js';

@@ -2,13 +2,13 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import { votersOf } from '../cluster-view.js';
 import type { ClusterView } from '../cluster-view.js';
-import { ClusterWaiter } from '../cluster-waiter.js';
+import type { ClusterWaiter } from '../cluster-waiter.js';
 import type { Layout } from '../engine/layout.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, Target } from '../engine/target.js';
 import { withoutWarnings } from '../inject-options.js';
-import { delayAbort, eventually, unlessAborted } from '../waits.js';
 import { isAcknowledgedWrite, listSentSince, listWriters } from '../workload/traffic.js';
+import { delayAbort, eventually, unlessAborted } from '../workload/waits.js';
 import type { TargetContext } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import type { Workload } from '../workload/workload.js';

@@ -2,8 +2,8 @@
 // them may stop serving its clients, so that no history could show the violation.
 import { fetchDirectly, memberProbePath, parseMemberProbe } from '@corral/kit';
 import type { MemberProbe } from '@corral/kit';
-import { hold } from '../waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { hold } from '../workload/waits.js';
 import { LeadersByTerm } from './leaders-by-term.js';
 
 export type MemberReport = Pick<

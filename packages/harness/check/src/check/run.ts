@@ -5,7 +5,7 @@ import type { History } from '@corral/history-checker';
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { ClusterError, Step } from '@corral/kit';
 import type { ClusterView } from '../cluster-view.js';
-import { ClusterWaiter } from '../cluster-waiter.js';
+import type { ClusterWaiter } from '../cluster-waiter.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { startStep } from '../engine/progress.js';
@@ -13,8 +13,8 @@ import { asClusterError, describeLastRound, runRounds } from '../engine/runner.j
 import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { Target } from '../engine/target.js';
-import { delayAbort, eventually } from '../waits.js';
 import type { WorkloadOptions } from '../workload/options.js';
+import { delayAbort, eventually } from '../workload/waits.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';

@@ -1,6 +1,6 @@
 // Reruns parts of a failed check for the search in shrink.ts, and decides whether each fails in the same way.
 import { systemClock } from '@corral/kit';
-import { startTimeLimit } from '../waits.js';
+import { startTimeLimit } from '../workload/waits.js';
 import { startStep } from './progress.js';
 import type { StepOutcome } from './progress.js';
 import type { RoundsRun, RunnerOptions } from './runner.js';
@@ -61,7 +61,7 @@ export async function findSmallestSchedule<Run extends EvaluatedRun>(
     const isOutOfTime = limit.isTimeUp();
     return { ...quick, isUnconfirmed: true, isOutOfTime, ...(!isOutOfTime && { error }) };
   }
-  return search(createRerun(replay), deadline - systemClock.now());
+  return await search(createRerun(replay), deadline - systemClock.now());
 }
 
 /** The reruns of all functions that the factory creates are numbered together. */

@@ -3,8 +3,8 @@ import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/k
 import { describeDamage } from '../faults.js';
 import type { FaultRecord } from '../faults.js';
 import type { Gap } from '../report/facts.js';
-import { eventually, hold } from '../waits.js';
 import { isProgress, listEndedSince, listSentSince, nameRequests } from '../workload/traffic.js';
+import { eventually, hold } from '../workload/waits.js';
 import { toReachGap } from './coverage.js';
 import type { Miss } from './coverage.js';
 import { toFaultSpecs } from './layout.js';

@@ -3,8 +3,8 @@
 import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
-import { hold, startTimeLimit } from '../waits.js';
 import { isProgress, listEndedSince, nameRequests } from '../workload/traffic.js';
+import { hold, startTimeLimit } from '../workload/waits.js';
 import { Coverage, nameRound } from './coverage.js';
 import type { Miss } from './coverage.js';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';

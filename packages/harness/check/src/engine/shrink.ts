@@ -1,7 +1,7 @@
 // Searches for the smallest part of a failing schedule that fails in the same way. A rerun takes about a
 // minute, so the search tries the likeliest candidates first. It confirms each result before it reduces
 // further, and never trades reliability for size.
-import { startTimeLimit } from '../waits.js';
+import { startTimeLimit } from '../workload/waits.js';
 import { longHoldMs } from './round.js';
 import type { RoundsRun } from './runner.js';
 import { isInstant } from './schedule.js';

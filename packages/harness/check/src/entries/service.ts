@@ -1,7 +1,6 @@
 // Fault schedules and checks for the user's service, for Corral's other packages.
 export { listUnitsOn, needsDisk } from '../engine/layout.js';
 export { listStoppedNodes } from '../engine/schedule.js';
-export { eventually, openScope, unlessAborted } from '../waits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
 export { bypassSubject } from '../service/bypass-detector.js';
 export { startClientTrial } from '../service/client-trial.js';
@@ -31,3 +30,4 @@ export type {
   UnitExit,
   UnitFailure,
 } from '../service/checked-service.js';
+export { eventually, openScope, unlessAborted } from '../workload/waits.js';

@@ -5,7 +5,7 @@ import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { ClusterView, NodeView } from '../cluster-view.js';
-import { hold } from '../waits.js';
+import { hold } from '../workload/waits.js';
 import type { ExternalMember } from './resolve-cluster.js';
 import { openProbe } from './probe.js';
 import type { Probe, MemberStatus } from './probe.js';

@@ -1,7 +1,7 @@
 // Starts the client program before the cluster boots, so that a wrong command fails at once. The process keeps
 // running and gets the check's first request, because killing it could interrupt a build.
-import { hold } from '../waits.js';
 import { ContractError } from '../workload/service-calls.js';
+import { hold } from '../workload/waits.js';
 import { ClientProcess } from './client-process.js';
 import type { ClientCommand } from './client-process.js';
 

@@ -1,7 +1,6 @@
 // Translates between a workload's calls and the requests of the user's client program.
 import { ClusterError } from '@corral/kit';
 import type { Gap } from '../report/facts.js';
-import { eventually } from '../waits.js';
 import {
   ContractError,
   NoEffectError,
@@ -11,6 +10,7 @@ import {
 } from '../workload/service-calls.js';
 import type { CallContext } from '../workload/service-calls.js';
 import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
+import { eventually } from '../workload/waits.js';
 import type { ClientPool } from './client-pool.js';
 import type { ClientResponse } from './client-process.js';
 import { describeResponseError } from './error-summary.js';

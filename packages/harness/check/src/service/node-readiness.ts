@@ -2,7 +2,6 @@
 // node is learned before the first fault: a replica may reject every write, or even let it time out.
 import { systemClock } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
-import { hold } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
@@ -13,6 +12,7 @@ import {
   listSentSince,
   nameRequests,
 } from '../workload/traffic.js';
+import { hold } from '../workload/waits.js';
 import { waitForNode } from './overtime.js';
 
 /** How long the nodes get to respond before the first fault. */

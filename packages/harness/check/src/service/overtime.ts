@@ -1,10 +1,10 @@
 // Extends a wait for the service until its clients have had a fair chance. A low rate, a long request timeout or
 // the slow start of a client can use up any time limit, so only failed requests count against the service.
 import { hasErrorCode, systemClock } from '@corral/kit';
-import { eventually, hold } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
 import { hasSucceeded, isProgress, listSentSince } from '../workload/traffic.js';
+import { eventually, hold } from '../workload/waits.js';
 
 const pollIntervalMs = 100;
 /** A workload of etcd gets the time for this many requests per write, because it also reads. */

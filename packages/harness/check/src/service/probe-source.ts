@@ -1,8 +1,8 @@
 // Probes as the source of a check's requests. They check only that the application recovers.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import { evaluateProbes } from '../report/report.js';
-import { hold, openScope } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
+import { hold, openScope } from '../workload/waits.js';
 import type { CheckedService, UnitFailure } from './checked-service.js';
 import { StatusError, sendProbe } from './http-probe.js';
 import type { HttpProbe, ProbeEndpoint } from './http-probe.js';

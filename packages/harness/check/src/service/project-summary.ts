@@ -8,7 +8,7 @@ import { isHit, listFaultRows } from './fault-effects.js';
 import type { Observations } from './fault-effects.js';
 import { listGroups, listNodes, withoutJobs } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
-import { ServiceTarget } from './service-target.js';
+import type { ServiceTarget } from './service-target.js';
 
 export type ProjectSummary = {
   readonly table: readonly FaultRow[];

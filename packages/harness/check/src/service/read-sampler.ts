@@ -1,11 +1,11 @@
 // Reads a set in the background, to measure for how long a fault keeps reads from working or from being current.
 // These reads decide no verdict.
 import { systemClock } from '@corral/kit';
-import { hold } from '../waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
 import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../workload/traffic.js';
+import { hold } from '../workload/waits.js';
 
 export type ReadSample = {
   readonly invokedAt: number;

@@ -2,7 +2,7 @@
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { RecoveryError } from '../report/facts.js';
-import { startTimeLimit, unlessAborted } from '../waits.js';
+import { startTimeLimit, unlessAborted } from '../workload/waits.js';
 import type { FaultableService } from './checked-service.js';
 import { describeOverload } from './slow-service.js';
 

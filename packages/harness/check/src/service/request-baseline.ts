@@ -2,7 +2,6 @@
 import { systemClock } from '@corral/kit';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
-import { eventually } from '../waits.js';
 import { probe } from '../workload/service-workload.js';
 import {
   cleanCount,
@@ -18,6 +17,7 @@ import {
 import type { Outcomes } from './error-share.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
 import { hasSucceeded, isProgress, listSentSince } from '../workload/traffic.js';
+import { eventually } from '../workload/waits.js';
 
 /** A window ends after this time, even if a slow application has not served enough requests. */
 const windowMsMax = 60_000;

@@ -3,7 +3,6 @@ import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
 import type { Effect } from '../engine/schedule.js';
 import type { Isolation } from '../engine/target.js';
-import { eventually, hold } from '../waits.js';
 import { callService, reject } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import { haveWritesMoved } from './moved-writes.js';
@@ -17,6 +16,7 @@ import {
   listWriters,
   nameRequests,
 } from '../workload/traffic.js';
+import { eventually, hold } from '../workload/waits.js';
 import { listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 

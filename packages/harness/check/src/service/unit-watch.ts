@@ -1,6 +1,6 @@
 // Decides whether the units on a node stay up after a round.
 import { systemClock } from '@corral/kit';
-import { hold } from '../waits.js';
+import { hold } from '../workload/waits.js';
 import type { UnitExit } from './checked-service.js';
 
 type UnitWatchOptions = {

@@ -6,7 +6,7 @@ import type { CheckResult } from '../report/report.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import type { UnitFailure } from './checked-service.js';
 import type { ClientErrors } from './client-errors.js';
-import { ClientPool } from './client-pool.js';
+import type { ClientPool } from './client-pool.js';
 import type { ClientWorkload } from './client-workload.js';
 import type { ServiceLayout } from './project.js';
 

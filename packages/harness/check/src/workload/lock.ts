@@ -13,12 +13,12 @@ import {
   deleteLockKey,
   writeGuarded,
 } from '../store/v3-lock.js';
-import { eventually } from '../waits.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 import { Session } from './session.js';
 import { LockAttemptTracker } from './lock-attempt.js';
 import type { KeyLocation } from './task-generator.js';
+import { eventually } from './waits.js';
 
 const lockCount = 2;
 const writesMax = 5;

@@ -2,7 +2,7 @@
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
 import { ClusterError, backoff, errorMessage, systemErrorCode, truncateAtWord } from '@corral/kit';
-import { hold, openScope, startTimeLimit } from '../waits.js';
+import { hold, openScope, startTimeLimit } from './waits.js';
 
 const errorLengthMax = 1_000;
 const retryBackoff = { firstMs: 5, maxMs: 100 };

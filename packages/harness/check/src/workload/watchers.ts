@@ -6,7 +6,7 @@ import type { Prng } from '@corral/kit';
 import { createChangeSource } from '../store/change-source.js';
 import type { ChangeSource } from '../store/change-source.js';
 import type { StoreApi } from '../store/store-api.js';
-import { eventually, hold } from '../waits.js';
+import { eventually, hold } from './waits.js';
 
 const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;

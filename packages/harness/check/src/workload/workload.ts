@@ -17,7 +17,6 @@ import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.j
 import type { WorkloadHistory } from '../store/failover-advice.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
-import { hold } from '../waits.js';
 import { listEventsSince } from './cluster-events.js';
 import { readFinalValues } from './final-reads.js';
 import { settleOperations } from './in-flight.js';
@@ -31,6 +30,7 @@ import { probe } from './service-workload.js';
 import type { WorkloadProbe } from './service-workload.js';
 import { announceStart } from './started-workloads.js';
 import { hasSucceeded } from './traffic.js';
+import { hold } from './waits.js';
 import { WatcherGroup } from './watchers.js';
 
 /** The timeout of the read that finds the revision at which the watchers start. */

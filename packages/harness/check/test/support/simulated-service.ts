@@ -3,11 +3,11 @@ import { systemClock } from '@corral/kit';
 import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { CheckedService } from '../../src/service/checked-service.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
-import { hold } from '../../src/waits.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { CallContext } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
+import { hold } from '../../src/workload/waits.js';
 import { IdleService, layout } from './fake-service.js';
 
 type Response = Omit<ClientResponse, 'id'>;

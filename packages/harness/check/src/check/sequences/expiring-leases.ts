@@ -3,7 +3,7 @@
 import { systemClock } from '@corral/kit';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { LeaseRecord } from '../../audit/lease-record.js';
-import { hold } from '../../waits.js';
+import { hold } from '../../workload/waits.js';
 import { toNotCovered } from './member-client.js';
 import type { SequenceResult } from './sequence.js';
 
