@@ -1,5 +1,7 @@
 // Tests `corral etcdctl` on the default cluster, which serves the v2 and v3 APIs from separate stores.
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
@@ -142,7 +144,10 @@ describe('corral etcdctl with the first member down', () => {
     async () => {
       const script = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
       const corralPath = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
-      const env = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
+      // Put only etcdctl first on PATH, because its directory may also have an older Node.
+      using bin = mkdtempDisposableSync(join(tmpdir(), 'corral-bin-'));
+      symlinkSync(realEtcdctl, join(bin.path, 'etcdctl'));
+      const env = { PATH: `${bin.path}:${process.env['PATH'] ?? ''}` };
 
       const result = await cluster.run([corralPath, 'run', '--', 'sh', '-c', script, corralPath], {
         env,
