@@ -63,12 +63,7 @@ export type WriteGap = {
 
 /** Returns the periods in which clients attempted writes but none was acknowledged, longest first. */
 export function findWriteGaps(history: History, count = 10): readonly WriteGap[] {
-  const attempts = history.operations
-    .filter(({ action }) => action.kind !== 'get')
-    .map(({ invokedAt, returnedAt = invokedAt, outcome }) => {
-      return { from: invokedAt, to: returnedAt, isAcknowledged: outcome.kind === 'ok' };
-    })
-    .sort((a, b) => b.to - a.to);
+  const attempts = listWriteAttempts(history).sort((a, b) => b.to - a.to);
   const gaps: { from: number; to: number }[] = [];
   // Walk backward in time. `earliestInvocation` is the earliest start of any attempt visited so
   // far, so a gap excludes the idle time before clients resumed writing.
@@ -90,6 +85,27 @@ export function findWriteGaps(history: History, count = 10): readonly WriteGap[]
     .sort((a, b) => b.milliseconds - a.milliseconds)
     .slice(0, count)
     .map((gap) => ({ ...gap, fault: findOverlappingFault(history.marks, gap.from, gap.to) }));
+}
+
+/** A shorter read is part of a client's usual work, and no sign of an outage. */
+const stalledReadMs = 250;
+
+/**
+ * A client that waits for a read cannot write, so an outage may have no write at all. Each attempt therefore
+ * starts earlier by the longest stalled read since its client's previous write.
+ */
+function listWriteAttempts({ operations }: History) {
+  const longestReadMs = new Map<Operation['client'], number>();
+  return operations.flatMap(({ client, action, invokedAt, returnedAt = invokedAt, outcome }) => {
+    const waitedMs = longestReadMs.get(client) ?? 0;
+    if (action.kind === 'get') {
+      const readMs = returnedAt - invokedAt;
+      if (readMs >= stalledReadMs) longestReadMs.set(client, Math.max(waitedMs, readMs));
+      return [];
+    }
+    longestReadMs.delete(client);
+    return { from: invokedAt - waitedMs, to: returnedAt, isAcknowledged: outcome.kind === 'ok' };
+  });
 }
 
 function findOverlappingFault(

@@ -98,6 +98,23 @@ describe('findWriteGaps', () => {
     ]);
   });
 
+  it('includes the time for which a stalled read kept a client from writing, but no idle time', () => {
+    const read = (from: number, to: number): Operation => ({
+      ...write(from, 'a', 5),
+      action: { kind: 'get', quorum: true },
+      returnedAt: to,
+    });
+    const findLongest = (...reads: Operation[]) =>
+      findWriteGaps({
+        operations: [write(0, 'a', 5), ...reads, write(1_000, 'b', 6)],
+        marks: [],
+      })[0];
+
+    expect(findLongest(read(5, 605), read(606, 906))).toMatchObject({ from: 400, to: 1_001 });
+    expect(findLongest(read(5, 105))).toMatchObject({ milliseconds: 1 });
+    expect(findLongest({ ...read(5, 905), client: 1 })).toMatchObject({ milliseconds: 1 });
+  });
+
   it('finds no gap in a history without writes', () => {
     expect(findWriteGaps({ operations: [], marks: [] })).toEqual([]);
   });
