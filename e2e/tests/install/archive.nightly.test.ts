@@ -89,7 +89,7 @@ const script = `set -e
 async function buildArchive(outDir: string): Promise<typeof build> {
   // Disable retries. Without a network, npm would retry for minutes before it falls back to its cache.
   // A real release compresses more strongly, so its archive is smaller than this one.
-  const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-2' };
+  const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-4 -T0' };
   try {
     const { stdout } = await run(process.execPath, [releaseScript, outDir, process.arch], { env });
     const [name = ''] = await readdir(outDir);

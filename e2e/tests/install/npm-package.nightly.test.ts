@@ -75,8 +75,11 @@ it('the npm package works in a project that installs it', async () => {
   const typeCheck = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
   // Use four workers, because these tests spend most of their time waiting.
   const args = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
-  const vitestRun = node('node_modules/vitest/vitest.mjs', ...args, '--reporter', 'json').catch(
-    (error: unknown) => error as { readonly stdout: string },
+  const report = join(project, 'report.json');
+  const reportArgs = ['--reporter', 'json', '--outputFile', report];
+  // The report shows any failure.
+  const vitestRun = node('node_modules/vitest/vitest.mjs', ...args, ...reportArgs).catch(
+    () => undefined,
   );
   await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
   const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
@@ -92,7 +95,8 @@ it('the npm package works in a project that installs it', async () => {
     await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
     await corral('down', 'boxes');
   }
-  const testOutcomes = parseTestOutcomes((await vitestRun).stdout);
+  await vitestRun;
+  const testOutcomes = parseTestOutcomes(await readFile(report, 'utf8'));
 
   expect(npmInstall.stderr, 'npm warnings').toBe('');
   expect((await corral('version')).stdout).toMatch(/commit [0-9a-f]{12}(-dirty)?\)/);
