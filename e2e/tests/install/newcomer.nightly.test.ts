@@ -80,7 +80,7 @@ it.runIf(canBuildImages)(
     // An image that existed before is the user's.
     if (stdout.includes('built')) onTestFinished(() => void docker('rmi', image));
     expect(docker('run', '--rm', image, '--version')).toMatch(/\d+\.\d+\.\d+/);
-    expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v24\./);
+    expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v26\./);
   },
   300_000,
 );
