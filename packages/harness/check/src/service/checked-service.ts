@@ -11,7 +11,7 @@ import type { ServiceLayout } from './project.js';
 export interface ContainerObserver {
   /** Returns the nodes whose programs have turned out to be one-shot jobs, by completing. */
   listJobs(): Promise<readonly string[]>;
-  /** Returns the nodes on which a service has written to its disk. */
+  /** Returns the nodes on which a service has written to a volume. */
   listDataNodes(): Promise<readonly string[]>;
   /** Returns the sets of nodes that lose power together, because they share written data. */
   listPowerSets(): Promise<readonly (readonly string[])[]>;

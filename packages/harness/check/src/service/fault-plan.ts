@@ -115,7 +115,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
       yield this.#count(round);
       this.#observeConsumers(round, since);
       await this.#observeJobs();
-      // The search for data takes time, so it runs only where its result can still add or change a round.
+      // The search for data takes time, so it runs only where its result can still change a round.
       const mayMatter = findNext()?.faults.some(({ kind }) => kind === 'power-loss') ?? true;
       if (mayMatter && !this.#isLastPhase) await this.#observeData();
     }

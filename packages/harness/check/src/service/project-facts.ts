@@ -12,7 +12,7 @@ export type ProjectFacts = {
   readonly kinds: readonly ServiceFaultKind[];
   readonly primaries: readonly string[];
   readonly hasNoPrimary: boolean;
-  /** The nodes on which a service has written what a power loss reaches. */
+  /** The nodes on which a service has written to a volume. Outside a Compose project, those with a disk. */
   readonly dataNodes: readonly string[];
   /** The sets of nodes that lose power together. */
   readonly powerSets: readonly (readonly string[])[];
@@ -22,15 +22,10 @@ export type ProjectFacts = {
   readonly consumerNodes: readonly string[];
 };
 
-export function hasData(services: readonly Service[], { dataNodes }: ProjectFacts): boolean {
-  return listNodes(services).some((node) => dataNodes.includes(node));
-}
-
 /** Whether the services look like a database. One that writes only outside volumes usually writes mere logs or caches. */
-export function isStore(services: readonly Service[], facts: ProjectFacts): boolean {
-  return hasData(
-    services.filter(({ hasVolume }) => hasVolume !== false),
-    facts,
+export function isStore(services: readonly Service[], { dataNodes }: ProjectFacts): boolean {
+  return listNodes(services.filter(({ hasVolume }) => hasVolume !== false)).some((node) =>
+    dataNodes.includes(node),
   );
 }
 

@@ -1,6 +1,6 @@
 // The rounds in which one service of a project fails while the others run, or while its queue fills.
 import type { Round, ScheduledFault } from '../engine/schedule.js';
-import { hasData, isStore, listPowerLossNodes } from './project-facts.js';
+import { isStore, listPowerLossNodes } from './project-facts.js';
 import type { ProjectFacts } from './project-facts.js';
 import { listGroups, listNodes, listTargetServices, sharesNodes } from './project.js';
 import type { Service } from './project.js';
@@ -87,9 +87,8 @@ function listFailures(
   facts: ProjectFacts,
 ): readonly ScheduledFault[] {
   const nodes = listNodes(services);
-  const modes = (Object.keys(kindsByMode) as Mode[]).filter(
-    (mode) => mode !== 'power-loss' || hasData(services, facts),
-  );
+  // A service without data loses power too, because its peers then keep connections that nothing closes.
+  const modes = Object.keys(kindsByMode) as Mode[];
   const failures = modes.flatMap((mode) => createFaults(mode, services, nodes, facts));
   if (services.length > 1 || nodes.length === 1) return failures;
   // A replica is cut off only if the service has nothing else to be cut off from.

@@ -147,9 +147,10 @@ describe('the failures of single services', () => {
     expect(planned).toEqual([
       'kill-unit db',
       'power-loss db',
-      'kill-unit web',
-      'kill-unit worker',
-      'kill-unit web,worker',
+      ...['web', 'worker', 'web,worker'].flatMap((nodes) => [
+        `kill-unit ${nodes}`,
+        `power-loss ${nodes}`,
+      ]),
       'power-loss-during-writes',
     ]);
   });
@@ -184,13 +185,10 @@ describe('the failures of single services', () => {
     ]);
   });
 
-  it('include the power loss of a service that writes its first file late', async () => {
-    let queries = 0;
-    const listDataNodes = () => Promise.resolve((queries += 1) > 1 ? ['a'] : []);
+  it('include the power loss of a service without data, whose peers must notice its silence', async () => {
+    const { planned } = await plan(toProjectLayout(['app', 'broker']), { data: [] });
 
-    const { planned } = await plan(toProjectLayout(['a', 'b']), { listDataNodes });
-
-    expect(planned.slice(-3)).toEqual(['partition b', 'power-loss a', 'power-loss-during-writes']);
+    expect(planned).toEqual(expect.arrayContaining(['power-loss app', 'power-loss broker']));
   });
 
   it('include a power loss, but no situations, for replicas that write only outside volumes', async () => {
@@ -213,6 +211,7 @@ describe('containers that share written data', () => {
 
     expect(planned.filter((name) => name.startsWith('power-loss '))).toEqual([
       'power-loss db-1,db-2,backup',
+      'power-loss web',
     ]);
     expect(rounds.find(({ name }) => name === 'stale-node-first')?.faults[0]?.kind).toBe('kill');
   });
@@ -221,7 +220,9 @@ describe('containers that share written data', () => {
     const { rounds } = await plan(layout, { ...options, count: 200 });
 
     const losses = rounds.filter(
-      ({ name, faults }) => name === undefined && faults.some(({ kind }) => kind === 'power-loss'),
+      ({ name, faults }) =>
+        name === undefined &&
+        faults.some(({ kind, nodes }) => kind === 'power-loss' && nodes.join() !== 'web'),
     );
     expect(losses.length).toBeGreaterThan(5);
     for (const { faults } of losses) {

@@ -62,7 +62,7 @@ describe('a correct application', () => {
       untouchedServices: [],
     });
     const rows = run.project.table.map(({ service, fault }) => `${service} ${fault}`);
-    expect(rows.slice(0, 20)).toEqual([
+    expect(rows.slice(0, 23)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
         `${name} pause for 5 s`,
@@ -71,12 +71,15 @@ describe('a correct application', () => {
       ]),
       'api-1 crash',
       'api-2 pause for 5 s',
+      'api-1 power-loss',
       'api crash',
       'api pause for 5 s',
+      'api power-loss',
       expect.stringMatching(/^api partition/),
       ...[
         'worker crash',
         'worker pause for 5 s',
+        'worker power-loss',
         expect.stringMatching(/^worker partition/) as string,
         'queue power-loss with a backlog',
         'api crash with a backlog',
@@ -84,7 +87,7 @@ describe('a correct application', () => {
         'all power-loss for 2 s',
       ],
     ]);
-    expect(rows).toHaveLength(20 + 4);
+    expect(rows).toHaveLength(23 + 4);
     expect(rows).toContainEqual(expect.stringMatching(/^\w+ partition from \w+ for \d+ s$/));
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
     expect(run.gaps.filter(({ kind }) => kind !== 'limit' && kind !== 'left-out')).toEqual([]);
@@ -230,7 +233,7 @@ describe('a bug', () => {
   it.for([
     ['drops-job', 'lost', 'round 1: kill-unit db'],
     ['worker-never-reconnects', 'lost', 'round 1: kill-unit db'],
-    ['duplicates-job', 'duplicated', 'round 14: kill-unit worker'],
+    ['duplicates-job', 'duplicated', 'round 16: kill-unit worker'],
     [
       'volatile-queue',
       'lost',

@@ -1,20 +1,16 @@
 // Observes the data of a Compose project during a check: which containers have written some, which lose power
 // together, and whether their disks have room.
 import { addSharingNodes } from '../../model/plan/compose-data.js';
-import { composeDiskMarker, composeLayerDir } from '../../model/plan/compose-plan.js';
+import { composeDiskMarker } from '../../model/plan/compose-plan.js';
 import { findFullDiskScript, toFullDiskError } from '../../model/status/compose-room.js';
 import type { HostCluster } from './service-cluster.js';
 import { failTo } from './service-recovery.js';
 
-/** Matches the files in a container's own layer that hold no data. They get no power loss of their own. */
-const transientFilePattern = String.raw`^/(etc|run|var/(run|cache|log))/|/(hsperfdata_[^/]*|\.cache)/|\.(pid|lock|pyc|so|cookie)$|/docker-init$`;
 /**
- * Prints a file that was written since the container was created, in its own layer or below the paths in the arguments.
- * A search fails if a file disappears meanwhile, which also shows that the container writes.
+ * Prints a file below the paths in the arguments that was written since the container was created. A search fails if a
+ * file disappears meanwhile, which also shows that the container writes.
  */
-const findDataScript = String.raw`changed="-type f -cnewer ${composeDiskMarker}"
-[ ! -d ${composeLayerDir} ] || find ${composeLayerDir}/diff $changed -printf '/%P\n' 2>&1 | grep -vE -m 1 '${transientFilePattern}'
-[ $# = 0 ] || find "$@" $changed -print -quit 2>&1`;
+const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -quit 2>&1`;
 
 export class ComposeData {
   readonly #cluster: Pick<HostCluster, 'plan' | 'exec'>;
@@ -24,19 +20,18 @@ export class ComposeData {
     this.#cluster = cluster;
   }
 
-  /** Returns those of `nodes` whose container has data that a power loss reaches. */
+  /** Returns those of `nodes` whose container has written to a volume. */
   async listDataNodes(nodes: readonly string[]): Promise<readonly string[]> {
     const searches = this.#cluster.plan.nodes.map(async ({ name, compose }) => {
       if (compose === undefined || !nodes.includes(name) || this.#dataNodes.has(name)) return;
       const { diskPaths, sharedPaths = [], sharedDiskPaths = {} } = compose;
+      const own = Object.values(diskPaths);
       const writable = sharedPaths.flatMap((target) => sharedDiskPaths[target] ?? []);
       const files = await Promise.all([
-        this.#run(name, ['sh', '-c', findDataScript, 'sh', ...Object.values(diskPaths)]),
+        own.length === 0 ? [] : this.#run(name, ['sh', '-c', findDataScript, 'sh', ...own]),
         writable.length === 0 ? [] : this.#listWritten(name, writable),
       ]);
-      // No disk has the shared volumes of an older cluster. Their power loss is planned, so that it reports its miss.
-      if (files.flat().length > 0 || writable.length < sharedPaths.length)
-        this.#dataNodes.add(name);
+      if (files.flat().length > 0) this.#dataNodes.add(name);
     });
     await Promise.all(searches);
     return nodes.filter((node) => this.#dataNodes.has(node));
