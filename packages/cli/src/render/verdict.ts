@@ -30,7 +30,13 @@ const serviceTestAdvice =
 /** A longer list of gaps is summarized by its first subjects. */
 const gapLengthMax = { full: 90, subjects: 60 };
 /** Nearly every run has gaps of the last kinds, so a summary prefers the others. */
-const gapOrder: readonly Gap['kind'][] = ['missed', 'limit', 'out-of-time', 'left-out'];
+const gapOrder: readonly Gap['kind'][] = [
+  'missed',
+  'unavailable',
+  'limit',
+  'out-of-time',
+  'left-out',
+];
 
 export function verdictExitCode({ verdict, findings }: CheckResult): number {
   if (verdict === 'passed') return 0;

@@ -149,6 +149,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
   await expect(cluster.runFaults({ seed: 0.5 })).rejects.toThrow('a whole number');
   await load.start();
   await expect(cluster.runFaults({ unit: 'db' })).rejects.toThrow('your units: app.service');
+  await expect(cluster.runFaults()).rejects.toThrow('no node of app.service has a disk');
   const report = await cluster.runFaults({
     schedule: join(home, 'named/schedule.json'),
     recoveryMs: 10_000,

@@ -7,9 +7,9 @@ import { Cluster, explainSource, resolveSpec, withComposeProject } from '@corral
 import {
   addClusterSecrets,
   addSpecSecrets,
+  requireComposeDisks,
   requireComposeServices,
   requireFixedPortsUnused,
-  requireInjectableFaults,
   withProbedPorts,
 } from '@corral/cluster/check';
 import { parseOptions, pickOptions, toArguments, withoutHostPort } from '@corral/cluster/options';
@@ -57,7 +57,6 @@ export async function prepareServiceHost(
       `--${bootOption} applies only to a cluster that the check boots: remove the cluster's name`,
     );
   const cluster = await openCluster(undefined, flags, context);
-  if (flags.schedule === undefined) requireInjectableFaults(cluster.plan, flags.faults?.split(','));
   addClusterSecrets(output.redactor, cluster.plan);
   return () => {
     context.onLeave({
@@ -102,7 +101,7 @@ async function prepareBoot(
     redactor,
   }).catch(rejectBoot);
   requireComposeServices(fullSpec, flags.unit);
-  if (flags.schedule === undefined) requireInjectableFaults(fullSpec, flags.faults?.split(','));
+  requireComposeDisks(fullSpec, { faults: flags.faults?.split(','), schedule: flags.schedule });
   addSpecSecrets(redactor, fullSpec);
   // Drop the fixed host ports, so that several checks can run at once. The client is given the addresses.
   const rules = flags.keepPorts === true ? undefined : fullSpec.publish;

@@ -9,7 +9,11 @@ export { serviceWorkloadNames } from '../service/client-workload.js';
 export { formatUnitFailure } from '../service/problem-monitor.js';
 export { prepareFaults } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
-export { defaultServiceFaults, serviceFaultKinds } from '../service/fault-kinds.js';
+export {
+  defaultServiceFaults,
+  listAvailableKinds,
+  serviceFaultKinds,
+} from '../service/fault-kinds.js';
 export type { ServiceLayout } from '../service/project.js';
 export type { RunningWorkload } from '../workload/service-workload.js';
 export { runServiceCheck } from '../service/service-check.js';

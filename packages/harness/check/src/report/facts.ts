@@ -44,11 +44,12 @@ export type Gap = {
    * - `unproven`: a correct history would prove nothing, for example because the application did not work before the
    *   first fault. The check is UNDECIDED, and `reason` is its headline.
    * - `out-of-time`: the time that the user has set was too short for it. The headline of a PASS says so.
+   * - `unavailable`: the nodes of the user's cluster file cannot get the fault. The headline of a PASS names it.
    * - `left-out`: another option, a replay or the end of a failed run left it out.
    * - `limit`: the client or the cluster cannot show it. That includes a situation that did not arise although its
    *   faults were injected, because the target's reaction is not in Corral's hands.
    */
-  readonly kind: 'missed' | 'unproven' | 'out-of-time' | 'left-out' | 'limit';
+  readonly kind: 'missed' | 'unproven' | 'out-of-time' | 'unavailable' | 'left-out' | 'limit';
   /** What was not tested, such as "power-loss db". The report joins the subjects that have the same reason. */
   readonly subject: string;
   /** Empty if the subject needs no explanation. */

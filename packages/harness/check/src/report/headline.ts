@@ -47,8 +47,10 @@ export function describeBlamedRounds(rounds: readonly ReportedRound[]): {
 function describePass(report: CheckResult): string {
   const { gaps, notes } = report;
   const { watches, locks } = getCheckStatuses(report);
+  const unavailable = gaps.flatMap(({ kind, subject }) => (kind === 'unavailable' ? subject : []));
   const texts = [
     describeClaim(report),
+    unavailable.length > 0 && `the cluster allows no ${unavailable.join(' and no ')}`,
     gaps.some(({ kind }) => kind === 'out-of-time') && 'some faults need a longer --time',
     watches?.kind === 'skipped' && 'watches were not checked',
     locks?.kind === 'skipped' && 'locks were not checked',

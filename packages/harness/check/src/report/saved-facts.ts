@@ -16,7 +16,7 @@ const reportSchema = v.object({
   findings: v.array(v.object({ kind: v.picklist(findingKinds), text: v.string() })),
   gaps: v.array(
     v.looseObject({
-      kind: v.picklist(['missed', 'unproven', 'out-of-time', 'left-out', 'limit']),
+      kind: v.picklist(['missed', 'unproven', 'out-of-time', 'unavailable', 'left-out', 'limit']),
       subject: v.string(),
       reason: v.string(),
     }),

@@ -1,6 +1,6 @@
 // The rounds that every check of a project has, whatever its seed is. A single service is a project with one group.
 import { nameRound } from '../engine/coverage.js';
-import { narrowLayout } from '../engine/layout.js';
+import { narrowLayout, needsDisk } from '../engine/layout.js';
 import type { Round } from '../engine/schedule.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
@@ -102,14 +102,19 @@ export function listPlanGaps(
   return serviceFaultKinds.flatMap((kind): Gap | readonly Gap[] => {
     if (!requested.includes(kind))
       return { kind: 'left-out', subject: kind, reason: 'not requested' };
-    if (!kinds.includes(kind))
-      return toLimit(kind, explainExcluded(kind, layout) ?? 'every target has completed');
+    if (!kinds.includes(kind)) {
+      const reason = explainExcluded(kind, layout);
+      if (reason === undefined) return toLimit(kind, 'every target has completed');
+      // Any other excluded fault could not happen to the real application either.
+      const isUnavailable = needsDisk(kind) || reason === layout.partitionLimit;
+      return { kind: isUnavailable ? 'unavailable' : 'limit', subject: kind, reason };
+    }
     if (kind === 'ip-change')
       return unused.map(({ name }) =>
         toLimit(`${kind} ${name}`, 'no other container connects to it'),
       );
     return (kind === 'power-loss' || kind === 'disk') && diskless.length > 0
-      ? toLimit(`${kind} on ${diskless.join(' or ')}`, 'no disk')
+      ? { kind: 'unavailable', subject: `${kind} on ${diskless.join(' or ')}`, reason: 'no disk' }
       : [];
   });
 }

@@ -5,6 +5,8 @@ import { resolveRoles, toFaultSpecs } from '../../src/engine/layout.js';
 import { readSchedule, requireMatchingLayout } from '../../src/engine/parse-schedule.js';
 import { describeScheduledFault, describeSituation } from '../../src/engine/schedule.js';
 import type { Round } from '../../src/engine/schedule.js';
+import { describeHeadline } from '../../src/report/headline.js';
+import { evaluateProbes } from '../../src/report/report.js';
 import {
   defaultServiceFaults,
   requireAvailable,
@@ -200,6 +202,20 @@ describe('the failures of single services', () => {
     expect(planned.join()).not.toContain(' of ');
   });
 });
+
+it.for<[Partial<ServiceLayout>, string]>([
+  [{ diskTargets: [], partitionLimit: 'process nodes' }, 'power-loss and no partition'],
+  [{ diskTargets: ['w1', 'w2'] }, 'power-loss on w3'],
+])(
+  'names the faults that the cluster lacks in the headline of a PASS: %j',
+  async ([nodes, text]) => {
+    const { gaps } = await plan({ ...replicated, ...nodes });
+
+    const report = { ...evaluateProbes({ operations: [], marks: [] }), gaps };
+
+    expect(describeHeadline(report)).toMatch(new RegExp(`; the cluster allows no ${text}$`));
+  },
+);
 
 describe('containers that share written data', () => {
   const layout = toProjectLayout(['db*2', 'backup', 'web']);

@@ -7,7 +7,7 @@ export { addClusterSecrets, addSpecSecrets } from '../cluster-secrets.js';
 export { requireFixedPortsUnused } from '../services/fixed-ports.js';
 export { openService } from '../services/checked-service.js';
 export { requireComposeServices } from '../services/compose-targets.js';
-export { requireInjectableFaults } from '../services/injectable-faults.js';
+export { requireComposeDisks } from '../services/injectable-faults.js';
 export { withProbedPorts } from '../services/probe-ports.js';
 export { requireRecoveryScript, runRecoveryCommand } from '../services/recovery-command.js';
 export { withSmallSnapshots } from './small-snapshots.js';

@@ -17,6 +17,8 @@ import { listSharedDisks } from '../../model/plan/compose-data.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { openComposeProject } from './compose-service.js';
+import { requireInjectableFaults } from './injectable-faults.js';
+import type { FaultSelection } from './injectable-faults.js';
 import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
 import { findLayout, findUserPrograms } from './service-layout.js';
@@ -36,11 +38,12 @@ export type ServiceSelection = {
   readonly signal?: AbortSignal | undefined;
 };
 
-type OpenOptions = ServiceSelection & {
-  readonly environment?: Environment;
-  /** Called during the wait when further units have failed or are being restarted. */
-  readonly onUnitFailure?: (failure: UnitFailure) => void;
-};
+type OpenOptions = ServiceSelection &
+  FaultSelection & {
+    readonly environment?: Environment;
+    /** Called during the wait when further units have failed or are being restarted. */
+    readonly onUnitFailure?: (failure: UnitFailure) => void;
+  };
 
 type WaitOptions = ServiceSelection & {
   readonly environment: Environment;
@@ -55,7 +58,7 @@ const startMsMin = 5_000;
 
 /**
  * Returns the selected units as a `CheckedService`, once they run on all their nodes. Throws ClusterError
- * E_CONFIG or E_FAILED.
+ * E_CONFIG, E_FAILED or E_FAULT_UNAVAILABLE.
  */
 export async function openService(
   cluster: HostCluster,
@@ -69,6 +72,7 @@ export async function openService(
     options.onUnitFailure?.(failure);
   };
   const layout = await waitForService(cluster, { ...options, environment, report });
+  await requireInjectableFaults(cluster, layout, options);
   const { plan } = cluster;
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])

@@ -19,7 +19,6 @@ import type { Remedy } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import { openService } from './checked-service.js';
 import type { ServiceSelection } from './checked-service.js';
-import { requireInjectableFaults } from './injectable-faults.js';
 import { runRecoveryCommand } from './recovery-command.js';
 import type { HostCluster } from './service-cluster.js';
 
@@ -57,7 +56,6 @@ export async function runFaults(
       'runFaults needs a workload to tell when the service has recovered: start one first',
     );
   const schedule = options.schedule === undefined ? undefined : readSchedule(options.schedule);
-  if (schedule === undefined) requireInjectableFaults(cluster.plan, options.faults);
   const recover =
     typeof command === 'string'
       ? (stop: AbortSignal) => runRecoveryCommand(cluster, { command, cwd: '.', environment }, stop)

@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import { linkFaults, needsMachineControl } from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { composeDiskMarker, composeLayerDir } from '../../model/plan/compose-plan.js';
+import { findLayerObstacle, layerOffDiskScript } from '../../model/reach/compose-layer.js';
 import { listFaultedPorts } from '../../model/plan/control-ports.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { slotOf } from '../../model/plan/node-slots.js';
@@ -23,8 +23,6 @@ import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
 
 const queryTimeoutMs = 5_000;
-/** Prints a line if the node has created its container, and could not move the container's layer to the disk. */
-const layerOffDiskScript = `[ -e ${composeDiskMarker} ] && [ ! -e ${composeLayerDir} ] && echo`;
 
 /**
  * Returns the facts about one node. The node is queried only if the fault might miss a program on it. Never
@@ -47,7 +45,7 @@ export async function collectNodeFacts(
   let programs: readonly UserProgram[] = [];
   let isOutdated = false;
   let wasDown = false;
-  let isLayerOffDisk = (plan.compose?.layout ?? 0) < 3;
+  let layerOutput = '';
   const query = async (): Promise<void> => {
     isOutdated = resetsConnections && (await handle.machine?.isOutdated?.()) === true;
     if (!canMiss && !isOutdated) return;
@@ -61,7 +59,7 @@ export async function collectNodeFacts(
       ].map((name) => ({ name }));
     if (state === 'paused' || handle.run === undefined) return;
     if (usesDisks && node.compose !== undefined) {
-      isLayerOffDisk ||= (await handle.run(layerOffDiskScript)).stdout !== '';
+      layerOutput = (await handle.run(layerOffDiskScript)).stdout;
       return;
     }
     const disks = usesDisks ? selectRules(plan.disk, node).map(({ path }) => path) : [];
@@ -89,7 +87,9 @@ export async function collectNodeFacts(
     programs,
     isOutdated,
     wasDown,
-    ...(node.compose && { compose: { ...node.compose, isLayerOffDisk } }),
+    ...(node.compose && {
+      compose: { ...node.compose, layerObstacle: findLayerObstacle(plan, layerOutput) },
+    }),
   };
 }
 

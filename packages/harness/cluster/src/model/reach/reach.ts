@@ -17,6 +17,8 @@ import type { DiskCoverage } from '../runtime/machine-faults.js';
 import type { UnitTarget } from '../runtime/unit-faults.js';
 import { nameFlag } from '../status/missing-nodes.js';
 import { storeUnit } from '../store-settings/store-unit.js';
+import { formatRecreateRemedy } from './compose-layer.js';
+import type { LayerObstacle } from './compose-layer.js';
 import { formatDiskRemedy } from './disk-remedy.js';
 
 /** One of the user's units or containers that currently has a process. */
@@ -57,7 +59,7 @@ export type NodeFacts = {
     'unit' | 'diskPaths' | 'sharedPaths' | 'sharedDiskPaths'
   > & {
     /** Whether the files that the container writes outside its volumes are on no disk. */
-    readonly isLayerOffDisk: boolean;
+    readonly layerObstacle?: LayerObstacle | undefined;
   };
   /** The targeted unit. Present only for a fault on a single unit. */
   readonly unit?: UnitTarget | undefined;
@@ -266,7 +268,8 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
   const containers = nodes.filter(
     (node) =>
       spec.kind === 'power-loss' &&
-      node.compose?.isLayerOffDisk === false &&
+      node.compose !== undefined &&
+      node.compose.layerObstacle === undefined &&
       !isWrittenBack(spec, node),
   );
   const formatDisks = (node: NodeFacts): string =>
@@ -347,7 +350,7 @@ function findComposeMisses(
   node: NodeFacts,
   { name: cluster }: ReachFacts,
 ): readonly FaultMiss[] {
-  const { unit = '', sharedPaths = [], sharedDiskPaths, isLayerOffDisk } = node.compose ?? {};
+  const { unit = '', sharedPaths = [], sharedDiskPaths, layerObstacle } = node.compose ?? {};
   const miss = (isMissed: boolean, explanation: Explanation): readonly FaultMiss[] =>
     toMisses(node, isMissed ? [{ name: unit }] : [], explanation);
   if (node.coverage?.disks.length === 0)
@@ -357,7 +360,6 @@ function findComposeMisses(
       reason: 'the node has no disk',
       remedy: 'use an engine that is not rootless',
     });
-  const remedy: Remedy = `corral up ${cluster} --recreate  # deletes the cluster's data`;
   const prefix = `the files in ${formatList(sharedPaths)} of `;
   return [
     ...miss(sharedPaths.length > 0 && kind === 'disk', {
@@ -370,14 +372,15 @@ function findComposeMisses(
       cause: 'shared-volume',
       prefix,
       reason: 'an older release created the cluster, and put its shared volumes on no disk',
-      remedy,
+      remedy: formatRecreateRemedy(cluster),
     }),
-    ...miss(isLayerOffDisk === true, {
-      cause: 'outside-disk',
-      prefix: 'the files outside the volumes of ',
-      reason: "an older release created the cluster, or the node's Docker cannot use overlay2",
-      remedy,
-    }),
+    ...(layerObstacle === undefined
+      ? []
+      : miss(true, {
+          cause: 'outside-disk',
+          prefix: 'the files outside the volumes of ',
+          ...layerObstacle,
+        })),
   ];
 }
 

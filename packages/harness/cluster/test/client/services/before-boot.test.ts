@@ -1,9 +1,8 @@
-// Tests what a check finds out about its probes, its faults and its recovery command before the cluster boots.
+// Tests what a check finds out about its probes and its recovery command before the cluster boots.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseProbe } from '@corral/check/service';
 import { describe, expect, it } from 'vitest';
-import { requireInjectableFaults } from '../../../src/client/services/injectable-faults.js';
 import { withProbedPorts } from '../../../src/client/services/probe-ports.js';
 import { requireRecoveryScript } from '../../../src/client/services/recovery-command.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
@@ -40,30 +39,6 @@ describe('the host of a probe', () => {
 
   it.for([compose, units])('is rejected if the cluster cannot have it', (spec) => {
     expect(() => publish(spec, 'http://example.test/')).toThrow('cannot probe "example.test"');
-  });
-});
-
-describe('a Compose project without disks', () => {
-  const project = { compose: ['compose.yaml'], disk: [] };
-
-  it.for([
-    [undefined, /--faults kill,kill-unit,pause,partition/],
-    [['pause', 'power-loss'], /--faults pause, or/],
-  ] as const)('is not checked with the faults %j', ([faults, remedy]) => {
-    expect(() => requireInjectableFaults(project, faults)).toThrow(
-      expect.objectContaining({
-        message: expect.stringContaining('cannot inject power-loss') as string,
-        remedies: [expect.anything(), expect.stringMatching(remedy)],
-      }),
-    );
-  });
-
-  it('is the only cluster that is rejected, and only for a fault that needs a disk', () => {
-    expect(() => {
-      requireInjectableFaults(project, ['kill', 'pause']);
-      requireInjectableFaults({ ...project, disk: ['worker=/volumes'] });
-      requireInjectableFaults({});
-    }).not.toThrow();
   });
 });
 

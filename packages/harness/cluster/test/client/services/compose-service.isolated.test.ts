@@ -96,7 +96,7 @@ async function openProject(policies: Readonly<Record<string, string>> = {}) {
     },
   };
   for (const node of nodes) Object.assign(node, { role: 'worker', number: 101 });
-  const service = await openService(cluster as unknown as HostCluster, {});
+  const service = await openService(cluster as unknown as HostCluster, { faults: ['kill'] });
   const inject = async (spec: FaultSpec): Promise<readonly FaultRecord[]> => {
     const record = await service.inject(spec, {
       forMs: 1,

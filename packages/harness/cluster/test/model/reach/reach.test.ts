@@ -112,7 +112,7 @@ it.each<[Fault, Setup, string, string[], string]>([
     power,
     {
       ...withDisk,
-      compose: { unit: 'db.service', diskPaths: {}, sharedPaths: ['/data'], isLayerOffDisk: false },
+      compose: { unit: 'db.service', diskPaths: {}, sharedPaths: ['/data'] },
     },
     'shared-volume',
     ['db.service'],
@@ -120,10 +120,17 @@ it.each<[Fault, Setup, string, string[], string]>([
   ],
   [
     power,
-    { ...withDisk, compose: { unit: 'db.service', diskPaths: {}, isLayerOffDisk: true } },
+    {
+      ...withDisk,
+      compose: {
+        unit: 'db.service',
+        diskPaths: {},
+        layerObstacle: { reason: 'it is old', remedy: 'replace it' },
+      },
+    },
     'outside-disk',
     ['db.service'],
-    'misses the files outside the volumes of db.service on w1',
+    'misses the files outside the volumes of db.service on w1: it is old; fix: replace it',
   ],
   [clientCut, withPort, 'published-port', [], '--published'],
   [clientCut, { unfaultedPorts: [2379] }, 'old-node', [], 'the URLs that w1 advertises'],

@@ -18,7 +18,7 @@ const old: Setup = { isOutdated: true, programs: [{ name: 'db', isNonRootContain
 const sharing = { sharedPaths: ['/data'], sharedDiskPaths: { '/data': '/mnt/data' } };
 
 function withContainer(facts: Partial<NodeFacts['compose']>): Setup {
-  const compose = { unit: 'db.service', diskPaths: {}, isLayerOffDisk: false, ...facts };
+  const compose = { unit: 'db.service', diskPaths: {}, ...facts };
   return { ...withDisk, compose };
 }
 
