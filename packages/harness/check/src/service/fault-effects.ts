@@ -7,6 +7,7 @@ import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { FaultRow } from '../report/fault-table.js';
 import { hasSucceeded } from '../workload/traffic.js';
 import type { UnitExit } from './checked-service.js';
+import { longOutageName } from './dependency-outages.js';
 import { listNodes } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
@@ -63,7 +64,10 @@ export function listFaultRows(
     const failure = i === periods.length - 1 ? ending : undefined;
     // The pause that builds up a backlog only prepares the round's other fault.
     const faults = round?.faults.slice(round.name?.endsWith(backlogSuffix) === true ? 1 : 0) ?? [];
-    const subjects = faults.flatMap((fault) => listSubjects(fault, layout));
+    // In a long outage, both ends of each link lose their dependencies.
+    const peers =
+      round?.name === longOutageName ? faults.flatMap((fault) => fault.peers ?? []) : [];
+    const subjects = [...faults, { nodes: peers }].flatMap((fault) => listSubjects(fault, layout));
     if (round === undefined || subjects.length === 0) return [];
     const window = { from, healingAt, to: periods[i + 1]?.from ?? Infinity };
     const names = [...new Set(subjects)];

@@ -7,7 +7,6 @@ import type { RoundPlan, RoundSource } from '../engine/runner.js';
 import type { Round } from '../engine/schedule.js';
 import type { Gap } from '../report/facts.js';
 import type { ContainerObserver } from './checked-service.js';
-import { earlyStartName } from './early-start.js';
 import { listAvailableKinds } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import type { GeneratorOptions } from './group-rounds.js';
@@ -25,6 +24,8 @@ export type ProjectObserver = Pick<ProjectFacts, 'primaries' | 'hasNoPrimary'> &
   >;
   /** Whether all writes since `time` were acknowledged, although they may not have been processed yet. */
   hasQueuedWrites(time: number): boolean;
+  /** Returns how long the requests took to succeed again after the last round. */
+  getRecoveryMs(): number;
   /** Called before the first random round. */
   onRandomRounds(): void;
 };
@@ -73,6 +74,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
       powerSets: [],
       serverNodes: undefined,
       consumerNodes: [],
+      startMs: 0,
     };
     if (options.runsAllSituations === true) this.first = this.#generate();
     else this.later = this.#generate();
@@ -114,6 +116,7 @@ export class FaultPlan implements RoundPlan<RoundSource> {
       const since = systemClock.now();
       yield this.#count(round);
       this.#observeConsumers(round, since);
+      this.#observeStart(round);
       await this.#observeJobs();
       // The search for data takes time, so it runs only where its result can still change a round.
       const mayMatter = findNext()?.faults.some(({ kind }) => kind === 'power-loss') ?? true;
@@ -158,9 +161,10 @@ export class FaultPlan implements RoundPlan<RoundSource> {
 
   /** Returns the kinds of faults that only a random round can inject. */
   #listRandomKinds(): readonly ServiceFaultKind[] {
+    // The refusals of the planned rounds stand for services that are down, and not for a requested `refuse`.
     const faults = listPlannedRounds(this.#facts)
-      .filter(({ name }) => name !== earlyStartName)
-      .flatMap((round) => round.faults);
+      .flatMap((round) => round.faults)
+      .filter(({ kind }) => kind !== 'refuse');
     return this.#facts.kinds.filter(
       (kind) => kind !== 'ip-change' && faults.every((fault) => fault.kind !== kind),
     );
@@ -199,6 +203,14 @@ export class FaultPlan implements RoundPlan<RoundSource> {
     );
     if (this.#observer.hasQueuedWrites(since))
       this.#update({ consumerNodes: [...consumerNodes, ...paused] });
+  }
+
+  /** After the crash of a store, the recovery shows how slowly its clients reconnect, and not how fast it starts. */
+  #observeStart({ name, faults: [fault] }: Round): void {
+    const { dataNodes, startMs } = this.#facts;
+    if (name !== undefined || fault?.kind !== 'kill-unit') return;
+    if (!fault.nodes.some((node) => dataNodes.includes(node)))
+      this.#update({ startMs: Math.max(startMs, this.#observer.getRecoveryMs()) });
   }
 
   #update(facts: Partial<ProjectFacts>): void {

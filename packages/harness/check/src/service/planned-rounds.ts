@@ -4,7 +4,7 @@ import { narrowLayout, needsDisk } from '../engine/layout.js';
 import type { Round } from '../engine/schedule.js';
 import { toLimit } from '../report/facts.js';
 import type { Gap } from '../report/facts.js';
-import { listEarlyStarts } from './early-start.js';
+import { listEarlyStarts, listLongOutages } from './dependency-outages.js';
 import { explainExcluded, listAvailableKinds, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import { listCrashesOfAll, listSituations } from './group-rounds.js';
@@ -35,7 +35,8 @@ export function listPlannedRounds(facts: ProjectFacts): readonly Round[] {
     ...groups.flatMap((group) => (group.isAimed ? listGroupSituations(group, facts) : [])),
     ...listSingleFailures(facts),
     ...listCrashesWithBacklog(facts),
-    ...(kinds.includes('kill-unit') ? listEarlyStarts(layout) : []),
+    ...(kinds.includes('partition') ? listLongOutages(facts) : []),
+    ...(kinds.includes('kill-unit') ? listEarlyStarts(facts) : []),
     // The situations of the only group already crash all targets.
     ...(groups.length > 1 ? listCrashesOfAll(layout, kinds) : []),
   ];

@@ -20,6 +20,8 @@ export type ProjectFacts = {
   readonly serverNodes: readonly string[] | undefined;
   /** The nodes of the services during whose pause the writes waited in a queue. */
   readonly consumerNodes: readonly string[];
+  /** The longest time that the requests took to succeed again after the crash of a service without data. */
+  readonly startMs: number;
 };
 
 /** Whether the services look like a database. One that writes only outside volumes usually writes mere logs or caches. */

@@ -105,6 +105,7 @@ export function prepareFaults(
       hasNoPrimary,
       service,
       hasQueuedWrites: (time) => layout.isProbed !== true && sampler.hasQueuedWrites(time),
+      getRecoveryMs: () => target.lastRecoveryMs,
       onRandomRounds: () => (target.verifiesEveryRound = false),
     });
     const needsBaseline = (isGenerated || schedule !== undefined) && !target.isAnomalous;

@@ -67,6 +67,8 @@ export class ServiceTarget implements Target {
   /** Whether an anomaly has been confirmed. */
   isAnomalous = false;
   steadySince = 0;
+  /** How long the requests took to succeed again after the last healing. */
+  lastRecoveryMs = 0;
   readonly exits: UnexpectedExits;
   /** When the recovery command was started, and after which faults. */
   readonly manualRecoveries: { readonly at: number; readonly after: string }[] = [];
@@ -372,7 +374,6 @@ export class ServiceTarget implements Target {
 
   async #waitForRecovery(stableMs: number, signal: AbortSignal): Promise<void> {
     const since = systemClock.now();
-    const deadline = since + this.#recoveryMs;
     const clientsSettled = new AbortController();
     const clientProblems = this.#waitForClients(signal);
     const settledAt = Promise.allSettled([clientProblems]).then(() => {
@@ -410,7 +411,8 @@ export class ServiceTarget implements Target {
       this.hasExitedSince(since) ? systemClock.now() : Math.max(...restoredAt.values()),
     );
     this.#service.endRound();
-    if ((await settledAt) > deadline)
+    this.lastRecoveryMs = (await settledAt) - since;
+    if (this.lastRecoveryMs > this.#recoveryMs)
       this.#limits.set(
         `a recovery ${limit}`,
         'the clients saw it only later, but too few requests failed to blame the service',

@@ -47,6 +47,7 @@ async function plan(layout: ServiceLayout, options: Options = {}) {
       primaries: [],
       hasNoPrimary: false,
       hasQueuedWrites: () => false,
+      getRecoveryMs: () => 0,
       onRandomRounds: () => (plannedCount = rounds.length),
       ...options,
       service: {
@@ -133,10 +134,25 @@ describe('a default check', () => {
       dependencies: name === 'web' ? ['db'] : [],
     }));
 
-    expect((await plan(layout)).planned.slice(-2)).toEqual([
+    expect((await plan(layout)).planned.slice(-3)).toEqual([
+      'long-outage',
       'start-before-dependencies',
       'power-loss-during-writes',
     ]);
+  });
+
+  it('keeps the dependencies down for as long as a service without data took to start', async () => {
+    const layout = withServices(toProjectLayout(['web', 'db']), () => ({ hasRestartPolicy: true }));
+    const getRecoveryMs = () => 9_000;
+
+    const holds = await Promise.all(
+      [['db'], ['web', 'db']].map(async (data) => {
+        const { rounds } = await plan(layout, { data, getRecoveryMs });
+        return rounds.find(({ name }) => name === 'start-before-dependencies')?.holdMs;
+      }),
+    );
+
+    expect(holds).toEqual([10_000, 4_000]);
   });
 });
 
