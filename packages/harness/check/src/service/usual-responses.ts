@@ -21,7 +21,7 @@ export class UsualResponses {
       this.#hasSuccess = true;
       return;
     }
-    const segments = toSegments(response.redirectPath);
+    const segments = response.redirectPath.split('/');
     const known = this.#redirects.get(segments.length) ?? segments;
     this.#redirects.set(
       segments.length,
@@ -39,19 +39,19 @@ export class UsualResponses {
     if (redirectPath === undefined) return this.#hasSuccess;
     // A path whose number of segments varies, as with a token in base64, has no pattern.
     if (this.#redirects.size > 1) return true;
-    const segments = toSegments(redirectPath);
+    const segments = redirectPath.split('/');
     const known = this.#redirects.get(segments.length);
-    return known?.every((segment, i) => mayBeSame(segment, segments[i])) ?? false;
+    return known?.every((segment, i) => mayBeSame(segment, segments[i] ?? '', i)) ?? false;
   }
 }
 
-function mayBeSame(known: string | undefined, segment = ''): boolean {
+function mayBeSame(known: string | undefined, segment: string, index: number): boolean {
   if (known === undefined || known === segment) return true;
-  return known.length >= tokenLengthMin && known.length === segment.length;
-}
-
-function toSegments(path: string): readonly string[] {
-  return path.split('/').map((segment) => (generatedSegment.test(segment) ? '*' : segment));
+  const generatedCount = [known, segment].filter((text) => generatedSegment.test(text)).length;
+  if (generatedCount === 2) return true;
+  // Two words at the root, such as /welcome and /install, name two pages.
+  const mayBeToken = generatedCount === 1 || index > 1;
+  return mayBeToken && known.length >= tokenLengthMin && known.length === segment.length;
 }
 
 function describeResponse({ status, redirectPath = '' }: ProbeResponse): string {

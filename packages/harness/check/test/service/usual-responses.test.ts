@@ -19,6 +19,8 @@ it.for([
   [['/s/3fa9/login'], '/s/77c0/login'],
   [['/s/qWeRt/login'], '/s/zXcVb/login'],
   [['/s/qwertz/login'], '/s/yxcvbn/login'],
+  [['/s/qwerty'], '/s/q3erty'],
+  [['/q3erty'], '/qwerty'],
   [['/t/a/b', '/t/a'], '/t/a/b/c'],
 ] as const)('after %j, accepts %j', ([before, after]) => {
   expect(findChange(before, after)).toBeUndefined();
@@ -30,6 +32,7 @@ it.for([
   [['/login'], '/install', 'status 302 to /install, instead of status 302 to /login'],
   [['/s/abc/login', '/s/xyz/login'], '/s/foo/error', 'to /s/foo/error, instead of'],
   [['/login'], '/setup', 'to /setup, instead of'],
+  [['/welcome'], '/install', 'to /install, instead of'],
   [['/v1'], '/install', 'to /install, instead of'],
 ] as const)('after %j, notices %j', ([before, after, text]) => {
   expect(findChange(before, after)).toContain(text);
