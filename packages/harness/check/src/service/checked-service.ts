@@ -28,12 +28,12 @@ export interface ContainerObserver {
   skipRestartDelays(): Promise<boolean>;
   /**
    * Describes the containers that were healthy before the first fault, and are still unhealthy after `withinMs`. Without
-   * `awaitsStart`, it ignores those whose health is not known yet.
+   * `isThorough`, it ignores those whose status has yet to show a failed health check.
    */
   findUnhealthy(
     withinMs: number,
     signal?: AbortSignal,
-    awaitsStart?: boolean,
+    isThorough?: boolean,
   ): Promise<readonly string[]>;
   /** Returns what a report has to say about the containers, and about how the cluster differs from their description. */
   listNotes(): readonly Note[];

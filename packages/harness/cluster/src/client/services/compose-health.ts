@@ -1,5 +1,5 @@
 // Decides whether a container that was healthy before the first fault has become unhealthy for good.
-import { escapeControls, systemClock, truncateAtWord } from '@corral/kit';
+import { ClusterError, escapeControls, systemClock, truncateAtWord } from '@corral/kit';
 import { toContainerName } from '../compose/units.js';
 import type { HostCluster } from './service-cluster.js';
 import { failTo } from './service-recovery.js';
@@ -18,6 +18,8 @@ type HealthCheck = { readonly End: string; readonly ExitCode: number; readonly O
 
 const pollIntervalMs = 1_000;
 const outputLengthMax = 200;
+/** With its default settings, Docker needs up to three minutes to call a container unhealthy. */
+const overtimeMsMax = 360_000;
 
 /**
  * Waits until the container is healthy, or describes it. Docker keeps a status until the next health check, which may
@@ -34,7 +36,8 @@ export async function confirmUnhealthy(
   let knownEnd: string | undefined;
   for (;;) {
     const { Running: isRunning, Health: health } = await readState(cluster, node);
-    if (!isRunning || health.Status === 'healthy') return [];
+    // The status stays `healthy` until several checks in a row have failed.
+    if (!isRunning || (health.Status === 'healthy' && health.FailingStreak === 0)) return [];
     const { End: end = '', ExitCode: code = 0, Output: output = '' } = health.Log?.at(-1) ?? {};
     if (systemClock.now() >= deadline) {
       // The checks that fail during `start_period` are not part of the streak.
@@ -46,6 +49,14 @@ export async function confirmUnhealthy(
           `${node} was healthy before the first fault, and is unhealthy: its health check exits with ${code}${quote && `: ${quote}`}`,
         ];
     }
+    if (systemClock.now() >= deadline + overtimeMsMax)
+      throw new ClusterError(
+        'E_FAILED',
+        `the last health check of ${node} failed, but Docker has not decided its health`,
+        {
+          remedies: ['use a shorter "interval" or "start_period" in its "healthcheck"'],
+        },
+      );
     await systemClock.sleep(pollIntervalMs, { signal });
   }
 }

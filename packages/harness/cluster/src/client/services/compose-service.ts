@@ -44,8 +44,12 @@ export function openComposeProject(
     requireRoom: () => data.requireRoom(),
     endRound: () => operator.endRound(),
     skipRestartDelays: () => operator.skipRestartDelays(),
-    async findUnhealthy(withinMs, signal, awaitsStart = true) {
-      const nodes = await states.listNoLongerHealthy(awaitsStart);
+    async findUnhealthy(withinMs, signal, isThorough = true) {
+      if (states.onceHealthy.length === 0) return [];
+      const units = await states.inspect();
+      const nodes = states.onceHealthy.filter(
+        (node) => isThorough || units.get(node)?.health === 'unhealthy',
+      );
       const waits = nodes.map((node) => confirmUnhealthy(cluster, node, withinMs, signal));
       return (await Promise.all(waits)).flat();
     },

@@ -83,15 +83,11 @@ export class ComposeStates {
     return [...this.#completed];
   }
 
-  /** Lists the containers that were healthy before the first fault, and that run without being healthy now. */
-  async listNoLongerHealthy(includesStarting: boolean): Promise<readonly string[]> {
-    const healthy = [...(this.#baseline ?? [])].filter(([, { health }]) => health === 'healthy');
-    if (healthy.length === 0) return [];
-    const states = await this.inspect();
-    return healthy.flatMap(([node]) => {
-      const { health } = states.get(node) ?? {};
-      return health === 'unhealthy' || (includesStarting && health === 'starting') ? node : [];
-    });
+  /** Lists the containers that were healthy before the first fault. */
+  get onceHealthy(): readonly string[] {
+    return [...(this.#baseline ?? [])].flatMap(([node, { health }]) =>
+      health === 'healthy' ? node : [],
+    );
   }
 
   /** Describes a container that has exited, and that stays down. */

@@ -8,7 +8,6 @@ import type { HostCluster } from './service-cluster.js';
 /** A crash may end with the dump of a large object. */
 const exitLogLines = 500;
 const quotedLinesMax = 5;
-const errorsMax = 3;
 const errorLengthMax = 200;
 /** Only chooses the lines to quote. No verdict may depend on it. */
 const errorPattern = /error|exception|fatal|panic|fail|refused/i;
@@ -53,12 +52,10 @@ export async function listLoggedErrors(
     });
     return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
   });
-  return newestFirst((await Promise.all(searches)).flat())
-    .slice(0, errorsMax)
-    .map(
-      ({ node, text }) =>
-        `${node} logged: ${escapeControls(truncateAtWord(text.trim(), errorLengthMax))}`,
-    );
+  return newestFirst((await Promise.all(searches)).flat()).map(
+    ({ node, text }) =>
+      `${node} logged: ${escapeControls(truncateAtWord(text.trim(), errorLengthMax))}`,
+  );
 }
 
 export async function accessNode(cluster: HostCluster, environment: Environment, node: string) {

@@ -230,6 +230,7 @@ it.for([
     3,
     [expect.stringMatching(/^web was .* 1: no task$/)],
   ],
+  ['is still called healthy', 'healthy', 'unhealthy', 3, [expect.stringContaining('web was')]],
   ['passes its next check, long after the limit', 'unhealthy', 'healthy', 0, []],
 ] as const)(
   'confirms the state of an unhealthy container that %s',
@@ -238,18 +239,18 @@ it.for([
     unitOf('seed').health = 'unhealthy';
     expect(await service.findUnhealthy(0)).toEqual([]);
     await inject({ kind: 'pause', node: 'db' });
-    unitOf('web').health = 'unhealthy';
-    cluster.exec = () => {
+    unitOf('web').health = first;
+    cluster.exec = (node) => {
       const isLate = clock.now() >= 30_000;
       const Log = [{ End: String(isLate), ExitCode: 1, Output: 'no task\n' }];
       const Health = {
         Status: isLate ? next : first,
-        FailingStreak: isLate ? streak : Number(first === 'unhealthy'),
+        FailingStreak: isLate ? streak : Number(first !== 'starting'),
         Log,
       };
       return Promise.resolve({
         code: 0,
-        stdout: JSON.stringify({ Running: true, Health }),
+        stdout: JSON.stringify({ Running: node === 'web', Health }),
         stderr: '',
       });
     };
@@ -260,6 +261,26 @@ it.for([
     expect(await problems).toEqual(expected);
   },
 );
+
+it('stops waiting for a health check that Docker repeats too rarely', async () => {
+  const { cluster, service, inject, clock } = await openProject();
+  await inject({ kind: 'pause', node: 'db' });
+  const Health = {
+    Status: 'healthy',
+    FailingStreak: 1,
+    Log: [{ End: '', ExitCode: 1, Output: '' }],
+  };
+  const stdout = JSON.stringify({ Running: true, Health });
+  cluster.exec = () => Promise.resolve({ code: 0, stdout, stderr: '' });
+
+  const outcome = service.findUnhealthy(5_000).catch((error: unknown) => error);
+  await clock.advance(400_000);
+
+  expect(await outcome).toMatchObject({
+    code: 'E_FAILED',
+    remedies: [expect.stringContaining('interval')],
+  });
+});
 
 it('starts the containers that it has killed in the same order', async () => {
   const { service, inject, clock, events, unitOf } = await openProject();
@@ -329,6 +350,7 @@ it('points to an unhealthy service, and to the last error of each service', asyn
   const { service, logs, unitOf } = await openProject();
   unitOf('seed').health = 'unhealthy';
   logs['db'] = ['db[1]: FATAL: starting up'];
+  for (const node of ['api-1', 'api-2']) logs[node] = ['api[1]: refused'];
   logs['web'] = [
     'web[1]: Error: first',
     'web[1]: Error: last',
@@ -341,6 +363,8 @@ it('points to an unhealthy service, and to the last error of each service', asyn
     'seed is unhealthy',
     'web logged: Error: last',
     'db logged: FATAL: starting up',
+    'api-1 logged: refused',
+    'api-2 logged: refused',
   ]);
 });
 
