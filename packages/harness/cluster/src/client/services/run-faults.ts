@@ -61,13 +61,23 @@ export async function runFaults(
       ? (stop: AbortSignal) => runRecoveryCommand(cluster, { command, cwd: '.', environment }, stop)
       : command;
   const service = await openService(cluster, { ...options, environment });
-  const runRounds = prepareFaults(service, { ...options, seed, forMs, schedule, recover });
+  const runsAllSituations = options.forMs === undefined;
+  const runRounds = prepareFaults(service, {
+    ...options,
+    seed,
+    forMs,
+    runsAllSituations,
+    schedule,
+    recover,
+  });
   // Sync the disks once, so that a power loss cannot undo the installation. That also saves the writes so far, so
   // wait for new ones that the first fault can lose. If the writes have stalled, the first round reports it.
   await service.syncDisks();
   const { count, withinMs } = unsyncedWrites;
   await Promise.allSettled(runningWorkloads.map((load) => load.progress(count, withinMs, signal)));
   const run = await runRounds(runningWorkloads);
+  if (signal?.aborted !== true && (run.runError !== undefined || run.hasAnomaly))
+    await service.requireRoom();
   const { situations, damage } = run;
   const listNotes = (kind: Note['kind']): readonly string[] =>
     run.notes.flatMap((note) => (note.kind === kind && 'text' in note ? note.text : []));
