@@ -14,7 +14,9 @@ import type { RunResult } from '../run-cli.js';
 vi.setConfig({ testTimeout: 300_000 });
 
 const home = createTempHome(afterAll);
-const command = ['check', 'run', '--client', 'node client.mjs', '--clients', '1', '--rate', '50'];
+// A missing write is called lost only after twice the recovery time.
+const flags = '--clients 1 --rate 50 --recovery-time 10s'.split(' ');
+const command = ['check', 'run', '--client', 'node client.mjs', ...flags];
 const check = (...args: readonly string[]): Promise<RunResult> =>
   runInProcess([...command, ...args], { home });
 const read = (path: string): string => readFileSync(join(home, path), 'utf8');
@@ -26,7 +28,6 @@ require('node:http').createServer(({ url }, response) => {
   response.end(JSON.stringify(url === '/' ? ids : null));
 }).listen(8000, process.env.HOST);`;
 
-// The feature tells Corral that the service has no queue, so that a missing write is soon called lost.
 const client = `import { createInterface } from 'node:readline';
 for await (const line of createInterface(process.stdin)) {
   const { id, value = '', node, addresses } = JSON.parse(line);

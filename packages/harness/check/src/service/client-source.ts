@@ -46,6 +46,10 @@ export class ClientSource implements WorkloadSource {
     this.broken = this.#pool.broken;
   }
 
+  get doubt(): string | undefined {
+    return this.crashes.isOngoing ? 'the client keeps crashing, so either it has a bug' : undefined;
+  }
+
   get crashes(): ClientPool['crashes'] {
     return this.#pool.crashes;
   }

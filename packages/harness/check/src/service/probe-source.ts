@@ -35,6 +35,7 @@ export class ProbeSource implements WorkloadSource {
   readonly #service: CheckedService;
   readonly #options: SourceOptions & ProbeSourceOptions;
   readonly #endpoints: readonly ProbeEndpoint[];
+  #workload: ProbeWorkload | undefined;
 
   /** Throws `ClusterError` E_CONFIG if the cluster has no address for a probe. */
   constructor(service: CheckedService, options: SourceOptions & ProbeSourceOptions) {
@@ -45,13 +46,19 @@ export class ProbeSource implements WorkloadSource {
     this.layout = { ...service.layout, clientNodes, isProbed: true };
   }
 
+  get doubt(): string | undefined {
+    return this.#workload?.isRateLimited === true
+      ? 'the probes have exceeded a rate limit, so either they need a lower --rate or another URL'
+      : undefined;
+  }
+
   async prepare(signal: AbortSignal): Promise<PreparedWorkload> {
     using scope = openScope(signal);
     const endpoints = await Promise.all(
       this.#endpoints.map((endpoint) => this.#waitForSuccess(endpoint, scope.signal)),
     );
-    const workload = new ProbeWorkload(endpoints, this.#options, this.#service.listMarks);
-    return { workload, gaps: [] };
+    this.#workload = new ProbeWorkload(endpoints, this.#options, this.#service.listMarks);
+    return { workload: this.#workload, gaps: [] };
   }
 
   explainStartTimeout(cause: unknown, unitFailure: UnitFailure | undefined): ClusterError {

@@ -19,6 +19,8 @@ const tooManyRequests = 429;
 
 export class ProbeWorkload extends ServiceWorkload {
   readonly [probe]: WorkloadProbe;
+  /** Whether the last probe that failed was over a rate limit. */
+  isRateLimited = false;
   /** The endpoints in the order in which they are due. */
   readonly #endpoints: ProbeEndpoint[];
   /** By URL, so that replicas may swap their roles. */
@@ -76,9 +78,9 @@ export class ProbeWorkload extends ServiceWorkload {
     const url = formatProbe(endpoint.probe);
     const response = await sendProbe(endpoint, signal).catch((error: unknown) => {
       this.#isResponseChanged = false;
+      this.isRateLimited = error instanceof StatusError && error.status === tooManyRequests;
       // The burst itself may have caused this failure.
-      if (this.#isBaseline || (error instanceof StatusError && error.status === tooManyRequests))
-        this.#burstRate = undefined;
+      if (this.#isBaseline || this.isRateLimited) this.#burstRate = undefined;
       throw error;
     });
     const usual = this.#usual.getOrInsertComputed(url, () => new UsualResponses());
@@ -86,6 +88,7 @@ export class ProbeWorkload extends ServiceWorkload {
     const change = usual.findChange(response);
     if (change === undefined) return;
     this.#isResponseChanged = true;
+    this.isRateLimited = false;
     throw new Error(`GET ${url}: ${change}`);
   }
 }

@@ -4,7 +4,7 @@ import { recoveryTimeoutMs } from '../engine/target.js';
 import { RecoveryError } from '../report/facts.js';
 import { startTimeLimit, unlessAborted } from '../workload/waits.js';
 import type { FaultableService } from './checked-service.js';
-import { describeOverload } from './slow-service.js';
+import { excuseOverload } from './slow-service.js';
 
 export type RecoveryOptions = {
   readonly recoveryMs?: number | undefined;
@@ -50,13 +50,9 @@ export async function waitForRecovery<T>(
   } catch (error) {
     const problem = describeTimeout(error);
     if (!options.hasFaults) throw toNotWorkingError(problem, error);
+    if (isFinal(error)) throw error;
     cpuShares.push(host.measureCpuShare());
-    const overload = describeOverload(cpuShares.reduce((a, b) => a + b) / cpuShares.length);
-    if (overload === undefined || isFinal(error)) throw error;
-    throw new ClusterError('E_FAILED', `${problem}; that proves nothing, because ${overload}`, {
-      cause: error,
-      remedies: ['stop other programs, or increase --recovery-time'],
-    });
+    throw excuseOverload(error, cpuShares.reduce((a, b) => a + b) / cpuShares.length) ?? error;
   } finally {
     timer.cancel();
   }

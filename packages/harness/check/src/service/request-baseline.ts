@@ -25,6 +25,8 @@ const windowMsMax = 60_000;
 const sample = { count: 150, msMax: 1_000 };
 
 export class RequestBaseline {
+  /** Whether the time of the last comparison ran out while requests were failing. */
+  endsInFailure = false;
   readonly #workloads: readonly RunningWorkload[];
   #baseline: Outcomes = [];
   /** The last window that was no worse. A baseline that was unusually good would otherwise make every sample suspicious. */
@@ -75,6 +77,7 @@ export class RequestBaseline {
   /** Call this when requests succeed again. The sample is then taken while the check waits for other things. */
   startSample(): void {
     this.#recoveredAt = systemClock.now();
+    this.endsInFailure = false;
     for (const workload of this.#workloads) workload[probe].hurry?.(sample.count);
   }
 
@@ -94,8 +97,12 @@ export class RequestBaseline {
     if (baseline.length === 0) return undefined;
     const deadline = systemClock.now() + recoveryMs;
     const hasEnded = (): boolean => endsClean(this.#listOutcomes(this.#recoveredAt));
-    const observeWindow = (): Promise<Outcomes> =>
-      this.#observe((window) => hasEnded() || isComplete(window, baseline), windowMsMax, signal);
+    const isEnough = (window: Outcomes): boolean => hasEnded() || isComplete(window, baseline);
+    const observeWindow = async (): Promise<Outcomes> => {
+      const window = await this.#observe(isEnough, windowMsMax, signal);
+      this.endsInFailure = !hasEnded() && window.at(-1) !== false;
+      return window;
+    };
     let previous = await this.#hurry(observeWindow);
     if (hasEnded()) return undefined;
     if (!isWorse(previous, baseline)) {

@@ -5,6 +5,7 @@ import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import { startStep } from '../engine/progress.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
+import { RecoveryError } from '../report/facts.js';
 import type { RunFacts } from '../report/facts.js';
 import { createReport } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
@@ -29,7 +30,7 @@ import { waitForRecovery } from './recovery-wait.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import { collectServiceFacts } from './service-report.js';
-import { addSlownessAdvice } from './slow-service.js';
+import { addSlownessAdvice, excuseOverload } from './slow-service.js';
 import type { PreparedWorkload, SourceOptions, WorkloadSource } from './workload-source.js';
 
 export type ServiceCheckOptions = PreparedOptions &
@@ -183,7 +184,7 @@ async function finishRun(
     recover: faultRun.runError ? undefined : context.recover,
     hasFaults,
     onCommand: () => notes.push({ kind: 'manual-recovery', text: 'for the final read' }),
-  }).then((history) => findUnreadableCopies(history, hasFaults), asClusterError);
+  }).then((history) => findUnreadableCopies(history, service, hasFaults), asClusterError);
   const violation = [source.broken?.reason as unknown, faultRun.runError, readError].find(
     (error) => error instanceof ContractError,
   );
@@ -220,20 +221,24 @@ function toUndecided(cause: ContractError): ClusterError {
 }
 
 /** A unit can run although the service in it does not respond. */
-function findUnreadableCopies({ set }: History, hasFaults: boolean): ClusterError | undefined {
+function findUnreadableCopies(
+  { set }: History,
+  service: CheckedService,
+  hasFaults: boolean,
+): ClusterError | undefined {
   const problems = (set?.copies ?? []).flatMap((copy) =>
     'failure' in copy ? `the copy on ${copy.node} cannot be read (${copy.failure})` : [],
   );
-  return problems.length === 0
-    ? undefined
-    : new ClusterError(hasFaults ? 'E_TIMEOUT' : 'E_FAILED', problems.join('; '));
+  if (problems.length === 0) return undefined;
+  const error = new ClusterError(hasFaults ? 'E_TIMEOUT' : 'E_FAILED', problems.join('; '));
+  return (hasFaults ? excuseOverload(error, service.measureCpuShare()) : undefined) ?? error;
 }
 
 function explainReadError(
   error: ClusterError | undefined,
   source: WorkloadSource,
 ): ClusterError | undefined {
-  if (error !== undefined && hasUnknownRead(error) && source.crashes?.isOngoing !== true)
+  if (error !== undefined && hasUnknownRead(error) && source.doubt === undefined)
     return new ClusterError(
       'E_FAILED',
       `${error.message}; increase --recovery-time if the read is slow, or declare "repeatable-read" if it changes nothing`,
@@ -252,10 +257,7 @@ function attributeError(
 ): ClusterError | undefined {
   if (error?.code !== 'E_TIMEOUT')
     return signal.aborted ? new ClusterError('E_FAILED', 'the check was interrupted') : error;
-  if (source.crashes?.isOngoing !== true || 'downNodes' in error.details) return error;
-  return new ClusterError(
-    'E_FAILED',
-    `the client keeps crashing, so either it has a bug, or ${error.message}`,
-    { cause: error },
-  );
+  const isUnhealthy = error instanceof RecoveryError && error.kind === 'unhealthy';
+  if (source.doubt === undefined || isUnhealthy || 'downNodes' in error.details) return error;
+  return new ClusterError('E_FAILED', `${source.doubt}, or ${error.message}`, { cause: error });
 }

@@ -83,11 +83,10 @@ export class ServiceTarget implements Target {
   readonly #baseline: RequestBaseline;
   /** Why the clients could not show each subject. */
   readonly #limits = new Map<string, string>();
-  #hasFaults = false;
+  #firstFaultAt = Infinity;
   #hasChangedAddresses = false;
   /** When the last recovery was complete. */
   #readyAt = Infinity;
-  #isRoundOver = true;
   #lastFaults = '';
   #verifiedSize = 0;
 
@@ -117,8 +116,8 @@ export class ServiceTarget implements Target {
     this.#baseline = new RequestBaseline(this.clients);
     this.bypassDetector = new BypassDetector(service, service.userNodes, serviceClients);
     this.control = {
-      inject: async (spec, injectOptions) => {
-        if (this.#isRoundOver) await this.#startRound();
+      inject: (spec, injectOptions) => {
+        this.#firstFaultAt = Math.min(this.#firstFaultAt, systemClock.now());
         return this.bypassDetector.inject(spec, injectOptions);
       },
       // Replace the error's code, so that a timeout of Corral's own does not count against the service.
@@ -196,7 +195,6 @@ export class ServiceTarget implements Target {
   /** Also resolves if an anomaly is confirmed in the meantime. */
   async waitUntilReady(after: string, isLast = false): Promise<void> {
     this.isRecovered = false;
-    this.#isRoundOver = true;
     this.#lastFaults = after;
     using scope = openScope(this.#signal);
     const { signal } = scope;
@@ -225,6 +223,7 @@ export class ServiceTarget implements Target {
     // A stale address is so common that its finding must not hide any other.
     const isThorough = next === undefined || (changesAddresses && !this.#hasChangedAddresses);
     this.#hasChangedAddresses ||= changesAddresses;
+    this.bypassDetector.forget(await this.#service.listJobs());
     // A recent exit may have started a crash loop.
     if (isThorough && (await this.#hasRecentExit()))
       await this.waitUntilReady(this.#lastFaults, true);
@@ -235,6 +234,8 @@ export class ServiceTarget implements Target {
       if (errors !== undefined)
         throw this.#toError('lasting-errors', `${errors}; ${describeLastError(this.clients)}`);
     });
+    // Requests that hang fill a window too slowly to compare it, so they need the ordinary wait.
+    if (this.#baseline.endsInFailure) await this.waitUntilReady(this.#lastFaults);
     await this.#wait(this.#signal, async (signal) => {
       const unhealthy = await this.#service.findUnhealthy(this.#recoveryMs, signal, isThorough);
       if (unhealthy.length > 0) throw this.#toError('unhealthy', unhealthy.join('; '));
@@ -274,8 +275,9 @@ export class ServiceTarget implements Target {
     const { services, clientNodes } = this.layout;
     const isDeclared =
       this.hasNoPrimary || this.clients.some((workload) => workload[probe].findPrimary);
-    const isOneService = services.length === 1 && clientNodes.length > 1;
-    return !hasOtherServices(this.layout) && (isDeclared || isOneService);
+    // A lone node may hold a queue and its workers.
+    const hasReplicas = clientNodes.length > 1 && !hasOtherServices(this.layout);
+    return hasReplicas && (isDeclared || services.length === 1);
   }
 
   /** Before the first fault, the message is only `problem`, because there is nothing to recover from. */
@@ -303,10 +305,8 @@ export class ServiceTarget implements Target {
     return exits.flat().some(({ at }) => at >= since);
   }
 
-  async #startRound(): Promise<void> {
-    this.#isRoundOver = false;
-    this.#hasFaults = true;
-    this.bypassDetector.forget(await this.#service.listJobs());
+  get #hasFaults(): boolean {
+    return this.#firstFaultAt < Infinity;
   }
 
   /** Gives each write time to arrive, and finds a rate at which writes do not pile up. */
@@ -399,6 +399,8 @@ export class ServiceTarget implements Target {
       return problem ?? [];
     });
     const problems = (await Promise.all([...unitProblems, clientProblems])).flat();
+    if (problems.length > 0 && problems.length === downNodes.length)
+      await this.#rejectEarlyExits(downNodes, problems);
     const limit = `within ${this.#recoveryMs / 1_000} s`;
     if (problems.length > 0)
       throw this.#toError('not-recovered', problems.join('; '), {
@@ -419,6 +421,16 @@ export class ServiceTarget implements Target {
       );
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
     if (this.#roles.hasPrimary) await this.#roles.findPrimaries(signal);
+  }
+
+  /** A crash loop that began before the first fault is not the effect of one. */
+  async #rejectEarlyExits(nodes: readonly string[], problems: readonly string[]): Promise<void> {
+    const exits = await Promise.all(nodes.map((node) => this.#listRequiredExits(node)));
+    if (exits.every(([first]) => first !== undefined && first.at < this.#firstFaultAt))
+      throw new ClusterError(
+        'E_FAILED',
+        `the application exits even without a fault: ${problems.join('; ')}`,
+      );
   }
 
   /** Rejects when a service is down for good. Its queue may hold the writes that a verification is waiting for. */

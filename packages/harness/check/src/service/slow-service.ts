@@ -1,7 +1,7 @@
 // Keeps a timeout from calling a service broken that may only be slow.
 import { performance } from 'node:perf_hooks';
 import { cpuUsage } from 'node:process';
-import type { ClusterError } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import { RecoveryError } from '../report/facts.js';
 
 /** Long enough to use up the scheduler's bonus for a process that has slept. */
@@ -21,8 +21,18 @@ export function measureCpuShare(): number {
   return Math.min(1, (user + system) / 1_000 / elapsedMs);
 }
 
-/** Returns undefined unless the host is overloaded. */
-export function describeOverload(cpuShare: number): string | undefined {
+/** Turns a timeout into an error that is no finding. Returns undefined unless the host is overloaded. */
+export function excuseOverload(cause: unknown, cpuShare: number): ClusterError | undefined {
+  const overload = describeOverload(cpuShare);
+  if (overload === undefined) return undefined;
+  return new ClusterError(
+    'E_FAILED',
+    `${errorMessage(cause)}; that proves nothing, because ${overload}`,
+    { cause, remedies: ['stop other programs, or increase --recovery-time'] },
+  );
+}
+
+function describeOverload(cpuShare: number): string | undefined {
   if (cpuShare >= cpuShareMin) return undefined;
   return `the host was overloaded (a process got only ${Math.round(100 * cpuShare)}% of a core)`;
 }

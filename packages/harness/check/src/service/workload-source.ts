@@ -36,6 +36,8 @@ export interface WorkloadSource extends AsyncDisposable {
   /** Aborts with a `ContractError` if the user's client violates the protocol. */
   readonly broken?: AbortSignal;
   readonly crashes?: ClientPool['crashes'];
+  /** Set while the source itself may be the reason why its requests fail. It continues with ", or …". */
+  readonly doubt: string | undefined;
   /** Waits until the application responds. Throws `ClusterError` E_TIMEOUT if it never does. */
   prepare(signal: AbortSignal): Promise<PreparedWorkload>;
   /** Turns a timeout of the setup into an error that says what to do. */

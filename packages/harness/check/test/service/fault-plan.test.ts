@@ -324,7 +324,11 @@ describe('the situations', () => {
   it('include no isolation if the client says that there is no primary', async () => {
     const { situations } = await plan(layout, { data: ['db-1'], hasNoPrimary: true, count: 100 });
 
-    expect(situations).toEqual([...of('db-1,db-2,db-3').slice(1), 'power-loss-during-writes']);
+    expect(situations).toEqual([
+      ...of('db-1,db-2,db-3').slice(1),
+      'long-outage',
+      'power-loss-during-writes',
+    ]);
   });
 
   it('aim no power loss at a role if some node has no disk', async () => {
@@ -392,7 +396,8 @@ describe('the random rounds', () => {
     const { rounds, faults } = await plan(layout, options);
 
     requireMatchingLayout(readSchedule({ version: 1, rounds }), layout);
-    expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind]));
+    const others = kind === 'partition' ? ['refuse'] : [];
+    expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind, ...others]));
   });
 
   it('corrupt only one minority of a group', async () => {

@@ -154,6 +154,36 @@ it('fails if a container stays unhealthy, before a later restart can hide that',
   expect(hit).toEqual(['db']);
 });
 
+it('fails if the requests hang soon after the recovery, although few fit into a window', async () => {
+  const shop = new SimulatedShop({ features: [] });
+  let addsLeft = Infinity;
+  const send = vi.spyOn(ClientPool.prototype, 'send').mockImplementation((request, { signal }) => {
+    const isAdd = (request as { readonly op: string }).op === 'add';
+    if (!isAdd || (addsLeft -= 1) >= 0) return shop.send(request);
+    return new Promise((_, reject) =>
+      signal.addEventListener('abort', () => reject(new Error('timeout'))),
+    );
+  });
+  onTestFinished(() => send.mockRestore());
+  const healShop = shop.heal.bind(shop);
+  shop.heal = (faults) => healShop(faults).then(() => void (addsLeft = 20));
+
+  const { runError } = await installFakeClock().settle(
+    runServiceCheck(shop, {
+      client: { command: '', cwd: '', environment: {}, log: () => undefined },
+      workload: 'set',
+      seed: 1,
+      forMs: 1,
+      clients: 1,
+      rate: 50,
+      requestTimeoutMs: 10_000,
+      ...replay(toRound('kill db')),
+    }),
+  );
+
+  expect(runError).toMatchObject({ kind: 'not-recovered' });
+});
+
 it('waits once more if a restart delay has used up the recovery time', async () => {
   let isDelayed = true;
   const skipRestartDelays = () => Promise.resolve(!(isDelayed = false));

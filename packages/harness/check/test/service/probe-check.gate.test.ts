@@ -149,6 +149,17 @@ describe('a check with probes', { timeout: 60_000 }, () => {
     expect(run.runError?.message).not.toContain('write');
   });
 
+  it('is undecided if the probes have used up a rate limit', async () => {
+    const { result } = await check(({ hit }) => (hit.length > 0 ? 429 : 200), {
+      recoveryMs: 1_000,
+    });
+
+    expect(result).toMatchObject({ verdict: 'undecided', findings: [] });
+    expect(result.gaps.map(({ reason }) => reason).join()).toMatch(
+      /rate limit.*--rate.*status 429/,
+    );
+  });
+
   it('fails if a URL only redirects after a fault', async () => {
     const run = await check(({ hit }) => (hit.length > 0 ? 302 : 200), { recoveryMs: 1_000 });
 

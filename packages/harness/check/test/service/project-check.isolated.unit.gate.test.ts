@@ -62,7 +62,7 @@ describe('a correct application', () => {
       untouchedServices: [],
     });
     const rows = run.project.table.map(({ service, fault }) => `${service} ${fault}`);
-    expect(rows.slice(0, 23)).toEqual([
+    expect(rows.slice(0, 24)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
         `${name} pause for 5 s`,
@@ -84,10 +84,11 @@ describe('a correct application', () => {
         'queue power-loss with a backlog',
         'api crash with a backlog',
         'worker crash with a backlog',
+        'all long-outage',
         'all power-loss for 2 s',
       ],
     ]);
-    expect(rows).toHaveLength(23 + 4);
+    expect(rows).toHaveLength(24 + 4);
     expect(rows).toContainEqual(expect.stringMatching(/^\w+ partition from \w+ for \d+ s$/));
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
     expect(run.gaps.filter(({ kind }) => kind !== 'limit' && kind !== 'left-out')).toEqual([]);
@@ -411,6 +412,18 @@ it('tells the cluster about each recovery, so that it repairs nothing afterward'
   await check({}, replay(toRound('kill db'), toRound('kill queue')), { endRound });
 
   expect(endRound).toHaveBeenCalledTimes(2);
+});
+
+it('waits for a late write on a lone node, which may hold a queue and its workers', async () => {
+  const layout = toProjectLayout(['worker']);
+  const features = ['repeatable-read', 'no-primary'];
+
+  const run = await check(
+    { layout, features, redeliveryMs: 30_000 },
+    replay(toRound('kill-unit worker')),
+  );
+
+  expect(run.result.verdict).toBe('passed');
 });
 
 it('has no table without faults', async () => {

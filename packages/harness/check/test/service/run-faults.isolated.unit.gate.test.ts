@@ -174,12 +174,15 @@ it('does not fail for one late exit, however short the recovery time is', async 
   expect(runError).toBeUndefined();
 });
 
-it('fails the recovery if the exits continue for all of its time', async () => {
+it.for([
+  ['fails the recovery', 10_000, 'E_TIMEOUT'],
+  ['blames no fault for a loop that was there before', 0, 'E_FAILED'],
+] as const)('%s if the exits continue for all of its time', async ([, firstMs, code]) => {
   const { runError } = await run(
-    createExitingService(Array.from({ length: 50 }, (_, i) => i * 10_000)),
+    createExitingService(Array.from({ length: 50 }, (_, i) => firstMs + i * 10_000)),
   );
 
-  expect(runError?.code).toBe('E_TIMEOUT');
+  expect(runError?.code).toBe(code);
   expect(runError?.message).toContain('db.service keeps exiting on w2 (7 times');
 });
 

@@ -195,6 +195,28 @@ describe('readiness', () => {
   });
 });
 
+it.for([
+  [1, 'violation'],
+  [0.1, 'undecided'],
+] as const)(
+  'with %d of a core, a copy that cannot be read at the end is a %s',
+  async ([share, verdict]) => {
+    const { result, runError } = await check(
+      {
+        features: [],
+        readsCopies: true,
+        intercept: (op, node, { injected }) =>
+          op === 'read-copy' && node === 'w3' && injected.length > 0 ? 'hang' : undefined,
+      },
+      replay(kill),
+      { measureCpuShare: () => share },
+    );
+
+    expect(runError?.message).toContain('the copy on w3 cannot be read');
+    expect(result.verdict).toBe(verdict);
+  },
+);
+
 describe('an isolation', () => {
   it('follows the primary, and is saved by role', async () => {
     const { injected, schedule } = await check({}, replay(isolation, isolation));
