@@ -15,7 +15,12 @@ import { describeTimeout, waitForRecovery } from './recovery-wait.js';
 import type { RecoveryOptions } from './recovery-wait.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from '../workload/service-workload.js';
-import { hasSucceeded, isAcknowledgedWrite, listEndedSince } from '../workload/traffic.js';
+import {
+  hasSucceeded,
+  isAcknowledgedWrite,
+  listEndedSince,
+  listSentSince,
+} from '../workload/traffic.js';
 import { openScope } from '../workload/waits.js';
 import { ServiceDownError } from './checked-service.js';
 import type { FaultableService, UnitExit } from './checked-service.js';
@@ -24,6 +29,7 @@ import { hasOtherServices, isApplication, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { RequestBaseline, describeShare } from './request-baseline.js';
 import { ServiceRoles } from './service-roles.js';
+import { excuseSlowRequests } from './slow-service.js';
 import { UnexpectedExits } from './unexpected-exits.js';
 import { unitCheckMs, watchUnits } from './unit-watch.js';
 
@@ -288,13 +294,17 @@ export class ServiceTarget implements Target {
       limit = '',
       details = {},
     }: { readonly limit?: string; readonly details?: ClusterError['details'] } = {},
-  ): RecoveryError {
+  ): ClusterError {
     const headline = `the ${isApplication(this.layout) ? 'application' : 'service'} did not recover${limit} after ${this.#lastFaults}: `;
-    const isChanged =
-      (kind === 'not-recovered' || kind === 'lasting-errors') &&
-      this.clients.some((workload) => workload[probe].isResponseChanged?.());
     const message = `${this.#hasFaults ? headline : ''}${problem}`;
-    return new RecoveryError(isChanged ? 'changed-response' : kind, message, { details });
+    if (kind === 'unhealthy' || 'downNodes' in details)
+      return new RecoveryError(kind, message, { details });
+    const isChanged = this.clients.some((workload) => workload[probe].isResponseChanged?.());
+    const requests = listSentSince(this.clients, systemClock.now() - this.#recoveryMs);
+    return (
+      excuseSlowRequests(message, this.#hasFaults ? requests : []) ??
+      new RecoveryError(isChanged ? 'changed-response' : kind, message)
+    );
   }
 
   async #hasRecentExit(): Promise<boolean> {

@@ -154,34 +154,58 @@ it('fails if a container stays unhealthy, before a later restart can hide that',
   expect(hit).toEqual(['db']);
 });
 
-it('fails if the requests hang soon after the recovery, although few fit into a window', async () => {
-  const shop = new SimulatedShop({ features: [] });
-  let addsLeft = Infinity;
-  const send = vi.spyOn(ClientPool.prototype, 'send').mockImplementation((request, { signal }) => {
-    const isAdd = (request as { readonly op: string }).op === 'add';
-    if (!isAdd || (addsLeft -= 1) >= 0) return shop.send(request);
-    return new Promise((_, reject) =>
-      signal.addEventListener('abort', () => reject(new Error('timeout'))),
+describe('requests that time out', () => {
+  /** `getLatencyMs` gets the number of an add after the healing. */
+  function checkLatency(
+    getLatencyMs: (count: number) => number,
+    options: Partial<ServiceCheckOptions>,
+  ) {
+    const shop = new SimulatedShop({ features: [] });
+    let count: number | undefined;
+    const send = vi
+      .spyOn(ClientPool.prototype, 'send')
+      .mockImplementation(async (request, { signal }) => {
+        if ((request as { readonly op: string }).op === 'add' && count !== undefined)
+          await systemClock.sleep(getLatencyMs((count += 1)), { signal });
+        return shop.send(request);
+      });
+    onTestFinished(() => send.mockRestore());
+    const healShop = shop.heal.bind(shop);
+    shop.heal = (faults) => healShop(faults).then(() => void (count = 0));
+    return installFakeClock().settle(
+      runServiceCheck(shop, {
+        client: { command: '', cwd: '', environment: {}, log: () => undefined },
+        workload: 'set',
+        seed: 1,
+        forMs: 1,
+        clients: 4,
+        rate: 50,
+        ...replay(toRound('kill db')),
+        ...options,
+      }),
     );
+  }
+
+  it('fail the check if they start soon after the recovery, although few fit into a window', async () => {
+    const options = { clients: 1, requestTimeoutMs: 10_000 };
+
+    const { runError } = await checkLatency((count) => (count > 20 ? 60_000 : 0), options);
+
+    expect(runError).toMatchObject({ kind: 'not-recovered' });
   });
-  onTestFinished(() => send.mockRestore());
-  const healShop = shop.heal.bind(shop);
-  shop.heal = (faults) => healShop(faults).then(() => void (addsLeft = 20));
 
-  const { runError } = await installFakeClock().settle(
-    runServiceCheck(shop, {
-      client: { command: '', cwd: '', environment: {}, log: () => undefined },
-      workload: 'set',
-      seed: 1,
-      forMs: 1,
-      clients: 1,
-      rate: 50,
-      requestTimeoutMs: 10_000,
-      ...replay(toRound('kill db')),
-    }),
-  );
+  it.for([
+    [10, 'violation'],
+    [2_000, 'undecided'],
+  ] as const)('while the others take %i ms make the verdict %s', async ([latencyMs, verdict]) => {
+    const { result, runError } = await checkLatency(
+      (count) => (count % 4 === 0 ? 60_000 : latencyMs),
+      {},
+    );
 
-  expect(runError).toMatchObject({ kind: 'not-recovered' });
+    expect(result.verdict).toBe(verdict);
+    expect(runError?.remedies.join().includes('--request-timeout')).toBe(verdict === 'undecided');
+  });
 });
 
 it('waits once more if a restart delay has used up the recovery time', async () => {
