@@ -133,7 +133,7 @@ function addCorralClusterOptions(run: Command): Command {
     )
     .option(
       '--shrink-time <duration>',
-      'time limit for finding the smallest schedule on a fresh cluster (default: 10m with --client and no --schedule, otherwise 0s)',
+      'time limit for finding the smallest schedule on a fresh cluster (default: 10m for your own service without --schedule, otherwise 0s)',
     )
     .option('--fresh', 'boot a cluster for this check, and remove it afterwards');
   return addSpecOptions('check', run);

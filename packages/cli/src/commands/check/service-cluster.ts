@@ -150,7 +150,8 @@ async function prepareBoot(
         await requireFixedPortsUnused(guardedRules);
         cluster = await Cluster.up({ ...bootOptions, signal });
       },
-      [Symbol.asyncDispose]: () => cluster.down(),
+      // With `--repeat`, the next run boots a cluster with another name.
+      [Symbol.asyncDispose]: () => cluster.down().finally(() => context.onLeave(undefined)),
     };
   };
 }

@@ -59,9 +59,11 @@ function describePass(report: CheckResult): string {
   return [...new Set(texts)].filter(Boolean).join('; ');
 }
 
-function describeClaim({ target, set, details: { tested } }: CheckResult): string {
-  if (target === 'probes')
-    return 'the application recovered from each fault, but no data was checked: that needs --client';
+function describeClaim({ target, set, notes, details: { tested } }: CheckResult): string {
+  if (target === 'probes') {
+    const hasFaults = notes.every(({ kind }) => kind !== 'no-fault');
+    return `the application ${hasFaults ? 'recovered from each fault' : 'responded'}, but no data was checked: that needs --client`;
+  }
   if (set !== undefined) return 'the final read returned every acknowledged write';
   return tested === undefined
     ? 'the history is linearizable, and no acknowledged write was lost'

@@ -68,7 +68,7 @@ export class ProbeSource implements WorkloadSource {
       details: unitFailure?.error.details ?? {},
       remedies: [
         ...(cause instanceof ClusterError ? cause.remedies : []),
-        "check the container's port, and read the service's log",
+        `check that the service listens on the URL's port, on ${this.layout.isCompose ? '0.0.0.0' : '$private_ipv4'} and not on localhost, and read its log`,
         `increase --recovery-time: ${describeSlowness()}`,
       ],
     });

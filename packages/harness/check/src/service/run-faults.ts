@@ -1,4 +1,5 @@
 // Plans the faults for the user's service, runs them, and reports what they left out.
+import type { Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
@@ -90,6 +91,11 @@ export function prepareFaults(
   const isGenerated = schedule === undefined && listAvailableKinds(kinds, layout).length > 0;
   return async (workloads, hasNoPrimary = false) => {
     const servingSince = systemClock.now();
+    // An interruption ends the requests in flight, which says nothing about the last round.
+    let interruptedAt = Infinity;
+    signal?.addEventListener('abort', () => (interruptedAt = systemClock.now()));
+    const isUninterrupted = ({ returnedAt = 0 }: Pick<Operation, 'returnedAt'>): boolean =>
+      returnedAt < interruptedAt;
     const target = new ServiceTarget(service, workloads, { ...options, hasNoPrimary });
     const observe = async () => {
       using _ = options.watchRecovery?.();
@@ -137,9 +143,9 @@ export function prepareFaults(
       jobNodes: await service.listJobs().catch(() => []),
       endReason: schedule === undefined ? explainEnd(run) : 'not in the schedule',
       operations: target.clients
-        .flatMap(({ history }) => history.operations)
+        .flatMap(({ history }) => history.operations.filter(isUninterrupted))
         .sort((a, b) => (a.returnedAt ?? 0) - (b.returnedAt ?? 0)),
-      samples: sampler.samples,
+      samples: sampler.samples.filter(isUninterrupted),
       exits: target.exits.all,
       hasRejectingNodes: writers.length > 0 && writers.length < layout.clientNodes.length,
     });

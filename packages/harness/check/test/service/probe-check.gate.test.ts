@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { describeHeadline } from '../../src/report/headline.js';
 import type { CheckedService } from '../../src/service/checked-service.js';
 import { formatProbe, parseProbe, sendProbe } from '../../src/service/http-probe.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
@@ -129,6 +130,12 @@ describe('a check with probes', { timeout: 60_000 }, () => {
       { service: 'db', failedRequests: 'all', note: '' },
       { service: 'cache', failedRequests: 'none', note: 'the probe does not depend on it' },
     ]);
+  });
+
+  it('claims no recovery if there was no fault', async () => {
+    const { result } = await check(() => 200, { schedule: undefined, faults: [], forMs: 500 });
+
+    expect(describeHeadline(result)).toMatch(/^the application responded, .*no fault was injected/);
   });
 
   it('says so if the probes depend on no other service', async () => {

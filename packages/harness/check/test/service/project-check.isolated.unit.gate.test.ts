@@ -13,6 +13,7 @@ import { ClientPool } from '../../src/service/client-pool.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
 import { findSuspectedRounds } from '../../src/service/suspected-rounds.js';
+import { hold } from '../../src/workload/waits.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
@@ -424,6 +425,24 @@ it('waits for a late write on a lone node, which may hold a queue and its worker
   );
 
   expect(run.result.verdict).toBe('passed');
+});
+
+it('does not count the requests that an interruption ends as an outage', async () => {
+  const interruption = new AbortController();
+  const shop = new SimulatedShop({});
+  const send: SimulatedShop['send'] = async (request) => {
+    await hold(500, interruption.signal);
+    return interruption.signal.aborted ? { id: 0, type: 'unknown' } : shop.send(request);
+  };
+  const heal = () => Promise.resolve(void systemClock.setTimer(700, () => interruption.abort()));
+
+  const { project } = await check(
+    {},
+    { ...replay(toRound('pause db')), signal: interruption.signal },
+    { send, heal } as Partial<CheckedService>,
+  );
+
+  expect(project.table[0]).toMatchObject({ service: 'db', failedRequests: 'none' });
 });
 
 it('has no table without faults', async () => {

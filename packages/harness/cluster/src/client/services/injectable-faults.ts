@@ -54,7 +54,7 @@ export async function requireInjectableFaults(
     if (probes.length > 0) return;
     throw toError(['power-loss'], available, {
       reason: `no node of ${layout.unit} has a disk`,
-      remedy: `keep the service's data on a disk of container nodes, as with "runtime: docker" and "disk: [${layout.targets[0]}=/srv/data]" in the cluster file`,
+      remedy: `keep the service's data on a disk, as with "disk: [${layout.targets[0]}=/srv/data]" in the cluster file${plan.runtime === 'process' ? '; that needs container nodes, which lack the programs of your host' : ''}`,
     });
   }
   if (plan.compose === undefined) return;
