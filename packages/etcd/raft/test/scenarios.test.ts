@@ -1,11 +1,11 @@
 // Runs each script in scenarios/ and compares the output with the recorded one. The script language
-// is implemented in scenario/.
+// is implemented in src/scenario/.
 // To update the recorded output (review the diff afterward):
 //   UPDATE_GOLDENS=1 npx vitest run packages/etcd/raft/test/scenarios
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runScript } from './scenario/script.js';
+import { runScript } from '../src/scenario/script.js';
 
 const dir = join(import.meta.dirname, 'scenarios');
 const scenarioFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));

@@ -1,5 +1,5 @@
 // Formats scenario output. An entry is written as index/term, and a message as "from > to: body".
-import type { Entry, Message, Ready } from '../../src/index.js';
+import type { Entry, Message, Ready } from '../index.js';
 
 export function formatEntry({ index, term, kind, data, change }: Entry): string {
   const position = `${index}/${term}`;

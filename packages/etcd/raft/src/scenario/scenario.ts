@@ -1,7 +1,7 @@
 // The test cluster of a scenario: a few members, a network that delivers only on command, disks
 // whose saves can be delayed, and a trace of all effects. Nothing happens unless the script asks
 // for it.
-import { RaftNode, defaultConfig } from '../../src/index.js';
+import { RaftNode, defaultConfig } from '../index.js';
 import type {
   Entry,
   HardState,
@@ -11,8 +11,7 @@ import type {
   Ready,
   SnapshotMeta,
   Term,
-} from '../../src/index.js';
-import { entry } from '../support/harness.js';
+} from '../index.js';
 import { formatEntry, formatMessage, formatReady } from './format.js';
 
 type ScenarioMember = {
@@ -50,7 +49,9 @@ export class Scenario {
    */
   add(id: NodeId, voters: readonly NodeId[], log: readonly Term[]): void {
     const snapshot = voters.length === 0 ? undefined : { index: 1, term: 1, voters };
-    const entries = log.map((entryTerm, i) => entry(i + 2, entryTerm));
+    const entries = log.map((term, i): Entry => {
+      return { index: i + 2, term, kind: 'command', data: new Uint8Array(0), change: undefined };
+    });
     const term = log.at(-1) ?? (voters.length === 0 ? 0 : 1);
     const hardState = { term, vote: undefined, commit: snapshot?.index ?? 0 };
     const initial = { unsaved: [], isDiskHeld: false, wakeToken: 0 };
@@ -125,7 +126,8 @@ export class Scenario {
   compact(id: NodeId, index: number, keepFrom: number): void {
     const member = this.#member(id);
     const core = this.core(id);
-    const entry = member.entries.find((logEntry) => logEntry.index === index)!;
+    const entry = member.entries.find((logEntry) => logEntry.index === index);
+    if (entry === undefined) throw new Error(`${id} has no entry ${index}`);
     member.snapshot = { index, term: entry.term, voters: [...core.voters].sort() };
     member.entries = member.entries.filter((logEntry) => logEntry.index >= keepFrom);
     core.compact(member.snapshot, keepFrom);

@@ -1,5 +1,5 @@
 // The commands of the scenario language. Each one appends lines to the scenario's output.
-import { defaultConfig } from '../../src/index.js';
+import { defaultConfig } from '../index.js';
 import type { Args } from './args.js';
 import type { Scenario } from './scenario.js';
 
@@ -57,8 +57,8 @@ export const commands = {
 
   /** `cut n1 n2 n3` drops all messages between n1 and the other named members until `heal`. */
   cut(scenario, args) {
-    const [id, ...others] = args.positionals;
-    for (const other of others) scenario.cut(id!, other);
+    const [id = '', ...others] = args.positionals;
+    for (const other of others) scenario.cut(id, other);
   },
 
   /**
@@ -116,13 +116,13 @@ export const commands = {
 
   /** `propose n1 x y` proposes commands to n1, all before its next Ready. */
   propose(scenario, args) {
-    const [id, ...commands] = args.positionals;
+    const [id = '', ...commands] = args.positionals;
     for (const command of commands) {
       const data = Uint8Array.from(command, (char) => char.charCodeAt(0));
-      const result = scenario.core(id!).propose(data);
+      const result = scenario.core(id).propose(data);
       scenario.print(result.ok ? `${command} is ${result.index}/${result.term}` : result.reason);
     }
-    scenario.processReadys(id!);
+    scenario.processReadys(id);
   },
 
   /** `read n1 7` requests a linearizable read with ID 7 from n1. */
