@@ -1,7 +1,15 @@
 // Checks Raft's safety invariants (figure 3 of the paper) after each step, at a cost proportional
 // to what the step changed. Log prefixes are identified by hash, so one comparison covers all
 // earlier entries.
-import type { AppendReply, Entry, HardState, Message, NodeId, Recovered } from '../messages.js';
+import type {
+  AppendReply,
+  Entry,
+  HardState,
+  Message,
+  NodeId,
+  Recovered,
+  SnapshotMeta,
+} from '../messages.js';
 import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { extendLogHash } from './hash.js';
@@ -40,16 +48,19 @@ export type MemberView = {
   crowned: { readonly term: number; readonly committed: number } | undefined;
   /** Indexes of uncommitted membership entries. */
   changes: number[];
+  /** False after a restart or a snapshot, until the member's voters have been compared with the log. */
+  isMembershipChecked: boolean;
 };
 
 /** A leader's log during its term. `chain[i]` is the hash of the entries up to index i. */
 type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
-/** A committed entry. `chain` is the hash of the log up to it, and `term` is the term in which it was committed. */
-type CommittedEntry = { readonly chain: number; readonly term: number };
+/** A committed entry. `chain` is the hash of the log up to it. The member `by` committed it in `term`. */
+type CommittedEntry = { readonly chain: number; readonly term: number; readonly by?: NodeId };
 
 export class RaftChecker {
   readonly committed: CommittedEntry[] = [{ chain: 0, term: 0 }];
+  readonly members = new MembershipTracker();
   readonly #results: CheckResults;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
@@ -59,7 +70,6 @@ export class RaftChecker {
   readonly #votes = new Map<string, NodeId>();
   /** For each candidate and term, the members that granted a pre-vote. */
   readonly #preVoteGrants = new Map<string, Set<NodeId>>();
-  readonly #members = new MembershipTracker();
   /** The disks of all members, including stopped ones. */
   readonly #disks = new Map<NodeId, DurableLog>();
   #lastChangeIndex = 0;
@@ -75,10 +85,23 @@ export class RaftChecker {
     let chain = 0;
     for (const entry of entries) {
       chain = extendLogHash(chain, entry);
-      this.#members.recordPrefix({ index: entry.index, chain }, entry);
-      this.#members.recordCommit({ index: entry.index, chain });
+      this.members.recordPrefix({ index: entry.index, chain }, entry);
+      this.members.recordCommit({ index: entry.index, chain });
       this.committed.push({ chain, term: entry.term });
       this.#prefixHashes.set(entryKey(entry.index, entry.term), chain);
+    }
+  }
+
+  /** Records a snapshot at index 1 from which the cluster boots, and each member's uncommitted entries after it. */
+  bootedFromSnapshot(snapshot: SnapshotMeta, logs: readonly (readonly Entry[])[]): void {
+    this.committed.push({ chain: 0, term: snapshot.term });
+    this.members.recordSnapshot(snapshot);
+    for (const entries of logs) {
+      let chain = 0;
+      for (const entry of entries) {
+        chain = extendLogHash(chain, entry);
+        this.#prefixHashes.set(entryKey(entry.index, entry.term), chain);
+      }
     }
   }
 
@@ -97,7 +120,7 @@ export class RaftChecker {
     for (const entry of entries) {
       const { index } = entry;
       chain[index] = extendLogHash(chain[index - 1] ?? 0, entry);
-      this.#members.recordPrefix({ index, chain: chain[index] }, entry);
+      this.members.recordPrefix({ index, chain: chain[index] }, entry);
     }
     if (snapshot !== undefined) chain[snapshot.index] = this.committed[snapshot.index]?.chain ?? 0;
     const last = entries.at(-1);
@@ -108,7 +131,8 @@ export class RaftChecker {
     }
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
     const keepsCommitted = chain[commit] === this.committed[commit]?.chain;
-    this.#expect(keepsCommitted, 'a restart keeps what is committed', () => `${id}: ${commit}`);
+    const describe = (): string => `${id} restarts with a different entry at ${commit}`;
+    this.#expect(keepsCommitted, 'a restart keeps what is committed', describe, commit);
     const changes = entries.filter((entry) => entry.change !== undefined).map(({ index }) => index);
     return {
       id,
@@ -122,6 +146,7 @@ export class RaftChecker {
       leads: undefined,
       crowned: undefined,
       changes: changes.filter((index) => index > commit),
+      isMembershipChecked: false,
     };
   }
 
@@ -130,12 +155,20 @@ export class RaftChecker {
     const { id } = view;
     const { term, commit, role } = core;
     if (term !== view.term) {
-      this.#expect(term > view.term, 'terms only grow', () => `${id}: ${view.term}, then ${term}`);
+      this.#expect(
+        term > view.term,
+        'terms only grow',
+        () => `${id} goes back from term ${view.term} to ${term}`,
+      );
       if (role === 'candidate' && this.#preVote) this.#checkCandidate(id, core);
       view.term = term;
     }
     if (commit < view.commit) {
-      this.#expect(false, 'the commit index only grows', () => `${id}: ${view.commit}, ${commit}`);
+      this.#expect(
+        false,
+        'the commit index only grows',
+        () => `${id} lowers its commit index from ${view.commit} to ${commit}`,
+      );
     }
     const leaderTerm = role === 'leader' ? term : undefined;
     if (leaderTerm === view.leads) return;
@@ -148,6 +181,7 @@ export class RaftChecker {
       'election safety',
       () => `${previousLeader} and ${id} lead in term ${leaderTerm}`,
     );
+    this.#checkElection(id, core);
     this.#leaders.set(leaderTerm, id);
     this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
     view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
@@ -161,7 +195,15 @@ export class RaftChecker {
     if (ready.snapshot !== undefined) this.#checkSnapshot(view, ready.snapshot.index);
     for (const entry of ready.entries) this.#checkAppended(view, core, entry);
     if (view.crowned !== undefined) this.#checkCompleteness(view, view.crowned);
+    this.#expect(
+      core.lastIndex === view.lastIndex,
+      'entries are removed only on a conflict',
+      () =>
+        `the log of ${view.id} ends at ${core.lastIndex}, but it has saved up to ${view.lastIndex}`,
+      view.lastIndex,
+    );
     if (core.commit > view.commit) this.#checkCommit(view, core);
+    if (!view.isMembershipChecked) this.#checkMembership(view, core);
     const pending = view.changes.length;
     const invariant = 'one membership change at a time';
     this.#expect(
@@ -180,17 +222,7 @@ export class RaftChecker {
     const hasNewerTerm = hardState.term > term;
     const invariant = 'a promise is durable before it is spoken';
     if (message.kind === 'voteReply' && message.granted && !message.preVote) {
-      const key = `${id} ${term}`;
-      const previousVote = this.#votes.get(key) ?? message.to;
-      const isSameVote = previousVote === message.to;
-      this.#expect(
-        isSameVote,
-        'one vote a term',
-        () => `${id} votes for ${previousVote} and ${message.to}`,
-      );
-      this.#votes.set(key, message.to);
-      const isVoteDurable = hardState.term === term && hardState.vote === message.to;
-      this.#expect(hasNewerTerm || isVoteDurable, invariant, () => `${id} votes in term ${term}`);
+      this.#checkVote(view, term, message.to);
     } else if (message.kind === 'voteReply' && message.granted) {
       this.#recordPreVote(message.to, term, id);
     } else if (message.kind === 'timeoutNow') {
@@ -198,14 +230,13 @@ export class RaftChecker {
       // quorum of pre-votes.
       this.#recordPreVote(message.to, term + 1, 'leader');
     } else if (message.kind === 'voteRequest' && !message.preVote) {
-      const isVoteDurable = hardState.term === term && hardState.vote === id;
-      this.#expect(
-        hasNewerTerm || isVoteDurable,
-        invariant,
-        () => `${id} requests votes in term ${term}`,
-      );
+      this.#checkVote(view, term, id);
     } else if (message.kind === 'append') {
-      this.#expect(hardState.term >= term, invariant, () => `${id} leads in term ${term}`);
+      this.#expect(
+        hardState.term >= term,
+        invariant,
+        () => `${id} leads in term ${term} before it has saved that term`,
+      );
     } else if (message.kind === 'appendReply' && message.accepted) {
       // If the member is already in a newer term, the acknowledged entry may have been overwritten,
       // so do not check it.
@@ -217,12 +248,44 @@ export class RaftChecker {
       this.#expect(
         hasNewerTerm || isEntryDurable,
         invariant,
-        () => `${id} acknowledges ${message.index}`,
+        () => `${id} acknowledges entry ${message.index}, which is not on its disk`,
+        message.index,
       );
       if (view.term === term) this.#checkAcknowledgement(view, message);
     } else if (message.kind === 'snapshot') {
       this.#results.count('snapshots sent');
     }
+  }
+
+  /** Checks a vote that a member announces, either for another member or, as a candidate, for itself. */
+  #checkVote({ id, durable: { hardState } }: MemberView, term: number, candidate: NodeId): void {
+    const key = `${id} ${term}`;
+    const savedVote = hardState.term === term ? hardState.vote : undefined;
+    // A second vote can overwrite the first on disk before the first is sent, so consult the disk too.
+    const otherVote = this.#votes.get(key) ?? savedVote ?? candidate;
+    this.#votes.set(key, candidate);
+    this.#expect(
+      otherVote === candidate,
+      'one vote a term',
+      () => `${id} votes for both ${otherVote} and ${candidate} in term ${term}`,
+    );
+    this.#expect(
+      hardState.term > term || savedVote !== undefined,
+      'a promise is durable before it is spoken',
+      () => `${id} announces its vote for ${candidate} in term ${term} before it has saved it`,
+    );
+  }
+
+  #checkElection(id: NodeId, { term, voters }: RaftNode): void {
+    const votes = [...voters].filter(
+      (voter) => voter === id || this.#votes.get(`${voter} ${term}`) === id,
+    );
+    this.#expect(
+      voters.has(id) && votes.length > voters.size / 2,
+      'a majority elects the leader',
+      () =>
+        `${id} leads in term ${term} with the votes of ${votes.join(' ')}; the voters are ${[...voters].join(' ')}`,
+    );
   }
 
   /**
@@ -237,14 +300,19 @@ export class RaftChecker {
     const followerHash = view.chain[index] ?? committed;
     const matches = index <= log.lastIndex && followerHash === (log.chain[index] ?? committed);
     const invariant = 'an acknowledgement is true';
-    this.#expect(matches, invariant, () => {
-      const leader = this.#leaders.get(term);
-      return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} differs`;
-    });
+    this.#expect(
+      matches,
+      invariant,
+      () => {
+        const leader = this.#leaders.get(term);
+        return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} differs`;
+      },
+      index,
+    );
   }
 
-  #expect(condition: boolean, invariant: string, message: () => string): void {
-    this.#results.expect(condition, invariant, message);
+  #expect(condition: boolean, invariant: string, message: () => string, index?: number): void {
+    this.#results.expect(condition, invariant, message, index);
   }
 
   #recordPreVote(candidate: NodeId, term: number, grantor: NodeId): void {
@@ -264,7 +332,8 @@ export class RaftChecker {
     );
   }
 
-  #checkApplied(view: MemberView, { index, term }: Entry): void {
+  #checkApplied(view: MemberView, entry: Entry): void {
+    const { index, term } = entry;
     const { id, durable } = view;
     this.#expect(
       index === view.applied + 1,
@@ -275,6 +344,13 @@ export class RaftChecker {
       durable.holds(index, term),
       'what is applied is durable',
       () => `${id} applies ${index} of term ${term}; its disk ends at ${durable.lastIndex}`,
+      index,
+    );
+    this.#expect(
+      extendLogHash(this.committed[index - 1]?.chain ?? 0, entry) === this.committed[index]?.chain,
+      'state machine safety',
+      () => `${id} applies entry ${index} of term ${term}, which is not committed`,
+      index,
     );
     view.applied = index;
   }
@@ -283,8 +359,10 @@ export class RaftChecker {
     const { id } = view;
     const committed = this.committed[index];
     const isCommitted = committed !== undefined;
-    this.#expect(isCommitted, 'snapshots hold committed entries', () => `${id}: ${index}`);
-    this.#expect(index > view.commit, 'old snapshots are ignored', () => `${id}: ${index}`);
+    const describe = (): string =>
+      `${id} installs a snapshot at ${index}; its commit index was ${view.commit}`;
+    this.#expect(isCommitted, 'snapshots hold committed entries', describe, index);
+    this.#expect(index > view.commit, 'old snapshots are ignored', describe, index);
     this.#results.count('snapshots installed');
     view.chain = [];
     view.terms = [];
@@ -293,6 +371,7 @@ export class RaftChecker {
     view.commit = index;
     view.applied = index;
     view.changes = [];
+    view.isMembershipChecked = false;
   }
 
   #checkAppended(view: MemberView, core: RaftNode, entry: Entry): void {
@@ -301,17 +380,27 @@ export class RaftChecker {
     if (index <= view.lastIndex) {
       this.#results.count('overwritten entries');
       const isUncommitted = index > view.commit;
-      this.#expect(isUncommitted, 'committed entries stay', () => `${id} overwrites ${index}`);
+      this.#expect(
+        isUncommitted,
+        'committed entries stay',
+        () => `${id} overwrites ${index}`,
+        index,
+      );
       const isLeader = view.leads !== undefined && view.crowned === undefined;
       const invariant = 'leader append-only';
-      this.#expect(!isLeader, invariant, () => `${id} overwrites ${index} in term ${core.term}`);
+      this.#expect(
+        !isLeader,
+        invariant,
+        () => `${id} overwrites ${index} in term ${core.term}`,
+        index,
+      );
       view.changes = view.changes.filter((change) => change < index);
     }
     const previousHash = index === 1 ? 0 : chain[index - 1];
     this.#expect(previousHash !== undefined, 'logs have no gaps', () => `${id} appends ${index}`);
     const hash = extendLogHash(previousHash ?? 0, entry);
     chain[index] = hash;
-    this.#members.recordPrefix({ index, chain: hash }, entry);
+    this.members.recordPrefix({ index, chain: hash }, entry);
     view.terms[index] = term;
     view.lastIndex = index;
     const leaderLog = view.leads === undefined ? undefined : this.#leaderLogs.get(view.leads);
@@ -327,7 +416,9 @@ export class RaftChecker {
       this.#expect(
         expectedHash === hash,
         'log matching',
-        () => `${id}: entry ${index} of term ${term}`,
+        () =>
+          `${id} stores entry ${index} of term ${term}, but its log up to there differs from that of the entry's leader`,
+        index,
       );
   }
 
@@ -337,13 +428,22 @@ export class RaftChecker {
     let index = election.committed;
     while (index > 0 && (this.committed[index]?.term ?? 0) >= election.term) index -= 1;
     const leaderHash = view.chain[index];
-    const invariant = 'leader completeness';
-    if (index === 0 || leaderHash === undefined) {
-      this.#expect(view.lastIndex >= index, invariant, () => `${view.id} lacks ${index}`);
-      return;
-    }
-    const matches = leaderHash === this.committed[index]?.chain;
-    this.#expect(matches, invariant, () => `${view.id} leads with a different entry at ${index}`);
+    // A hash is unknown if a snapshot has replaced its entry.
+    const isComplete =
+      view.lastIndex >= index &&
+      (leaderHash === undefined || leaderHash === this.committed[index]?.chain);
+    this.#expect(
+      isComplete,
+      'leader completeness',
+      () => `${view.id} leads in term ${election.term} without ${this.#describeCommitted(index)}`,
+      index,
+    );
+  }
+
+  #describeCommitted(index: number): string {
+    const { chain = 0, term, by = 'the cluster' } = this.committed[index] ?? {};
+    const entryTerm = this.members.termOf({ index, chain });
+    return `entry ${index} of term ${entryTerm}, which ${by} committed in term ${term}`;
   }
 
   #checkCommit(view: MemberView, core: RaftNode): void {
@@ -353,8 +453,8 @@ export class RaftChecker {
     for (let index = this.committed.length; index <= commit; index += 1) {
       const hash = chain[index];
       this.#expect(hash !== undefined, 'what is committed is held', () => `${id} lacks ${index}`);
-      this.committed.push({ chain: hash ?? 0, term });
-      this.#members.recordCommit({ index, chain: hash ?? 0 });
+      this.committed.push({ chain: hash ?? 0, term, by: id });
+      this.members.recordCommit({ index, chain: hash ?? 0 });
       this.#results.count('committed entries');
     }
     if (isFirstToCommit) this.#checkQuorum(view, commit);
@@ -362,24 +462,29 @@ export class RaftChecker {
     this.#expect(
       matches,
       'state machine safety',
-      () => `${id} commits a different entry at ${commit}`,
+      () => `${id} commits a different entry in place of ${this.#describeCommitted(commit)}`,
+      commit,
     );
     view.commit = commit;
     const last = view.changes.findLast((index) => index <= commit);
     if (last === undefined) return;
     view.changes = view.changes.filter((index) => index > commit);
-    const members = formatMembers(core);
-    const expectedMembers = formatMembers(this.#members.at(commit));
-    const membersAgree = expectedMembers === members;
-    this.#expect(
-      membersAgree,
-      'members agree on the voters',
-      () => `${id}: ${members}; the log: ${expectedMembers}`,
-    );
+    this.#checkMembership(view, core);
     if (last <= this.#lastChangeIndex) return;
     this.#lastChangeIndex = last;
     this.#results.count('membership changes');
-    this.#results.tell(`the members are ${members} from entry ${last} on`);
+    this.#results.tell(`the members are ${formatMembers(core)} from entry ${last} on`);
+  }
+
+  #checkMembership(view: MemberView, core: RaftNode): void {
+    view.isMembershipChecked = true;
+    const members = formatMembers(core);
+    const expectedMembers = formatMembers(this.members.at(core.commit));
+    this.#expect(
+      expectedMembers === members,
+      'members agree on the voters',
+      () => `${view.id} has the members ${members}, but its committed log says ${expectedMembers}`,
+    );
   }
 
   /**
@@ -387,18 +492,23 @@ export class RaftChecker {
    * was in effect since this member's previous commit index is accepted.
    */
   #checkQuorum({ id, chain, commit: previousCommit }: MemberView, index: number): void {
-    const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
+    const term = this.members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
     const hasEntry = (voter: NodeId): boolean =>
       this.#disks.get(voter)?.holds(index, term) === true;
-    const voterSets = this.#members.votersBetween(previousCommit, index);
+    const voterSets = this.members.votersBetween(previousCommit, index);
     const hasQuorum = voterSets.some(
       (voters) => voters.filter(hasEntry).length > voters.length / 2,
     );
     const invariant = 'more than half of the voters have what is committed';
-    this.#expect(hasQuorum, invariant, () => {
-      const voters = voterSets.at(-1) ?? [];
-      return `${id} commits ${index}; voters: ${voters.join(' ')}; voters with the entry: ${voters.filter(hasEntry).join(' ')}`;
-    });
+    this.#expect(
+      hasQuorum,
+      invariant,
+      () => {
+        const voters = voterSets.at(-1) ?? [];
+        return `${id} commits ${index}; voters: ${voters.join(' ')}; voters with the entry: ${voters.filter(hasEntry).join(' ')}`;
+      },
+      index,
+    );
   }
 }
 

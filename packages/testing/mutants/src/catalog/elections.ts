@@ -39,7 +39,7 @@ export const electionMutants: readonly Mutant[] = [
     file: 'etcd/raft/src/election.ts',
     from: 'const granted = canVote && core.log',
     to: 'const granted = core.log',
-    violates: /one vote a term|election safety|durable before it is spoken/,
+    violates: /one vote a term|election safety/,
   },
   {
     name: 'half-is-majority',
@@ -48,8 +48,7 @@ export const electionMutants: readonly Mutant[] = [
     file: 'etcd/raft/src/quorum.ts',
     from: 'return Math.floor(size / 2) + 1;',
     to: 'return Math.ceil(size / 2);',
-    violates:
-      /durable before it is spoken|election safety|completeness|machine safety|more than half/,
+    violates: /a majority elects the leader|more than half/,
   },
   {
     name: 'vote-without-log',
