@@ -1,11 +1,11 @@
-// Runs each script in scenarios/ and compares the output with the recorded one. The script language
-// is implemented in src/scenario/.
+// Runs each script in scenarios/ with the invariants checked, and compares the output with the recorded one.
 // To update the recorded output (review the diff afterward):
 //   UPDATE_GOLDENS=1 npx vitest run packages/etcd/raft/test/scenarios
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runScript } from '../src/scenario/script.js';
+import { runScript } from '../src/scenario/index.js';
+import { formatSteps } from '../src/trace/index.js';
 
 const dir = join(import.meta.dirname, 'scenarios');
 const scenarioFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));
@@ -15,17 +15,14 @@ describe('golden scenarios', () => {
     const path = join(dir, name);
     const expected = readFileSync(path, 'utf8');
 
-    const actual = runScript(expected);
+    const { text, trace } = runScript(expected, name);
 
-    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, actual);
-    else expect(actual).toBe(expected);
+    expect(trace.violation, formatSteps(trace).join('\n')).toBeUndefined();
+    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, text);
+    else expect(text).toBe(expected);
   });
 
   it('finds at least fifteen scenario files', () => {
     expect(scenarioFiles.length).toBeGreaterThanOrEqual(15);
-  });
-
-  it('throws on an unknown command', () => {
-    expect(() => runScript('cluster n1=\nfly n1\n----\n')).toThrow(/unknown command fly/);
   });
 });

@@ -1,5 +1,6 @@
 // The entry point of corral-sim. It parses the command line, runs the command and prints the result.
-import { randomPrng, systemClock } from '@corral/kit';
+import { errorMessage, randomPrng, systemClock, systemErrorCode } from '@corral/kit';
+import { ScriptError } from '@corral/raft/scenario';
 import { parseCommand, usage } from './command/args.js';
 import { runCommand } from './command/command.js';
 
@@ -10,6 +11,10 @@ if (parsed.kind === 'command') {
     out: (text) => void process.stdout.write(text),
     err: (text) => void process.stderr.write(text),
     code: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
+  }).catch((error: unknown) => {
+    if (!(error instanceof ScriptError) && systemErrorCode(error) === undefined) throw error;
+    process.stderr.write(`corral-sim: ${errorMessage(error)}\n`);
+    return 2;
   });
 } else if (parsed.kind === 'help') {
   process.stdout.write(usage);

@@ -1,45 +1,54 @@
-// The arguments of a scenario command: positional arguments and key=value options.
+// The arguments of a scenario command: words and key=value options.
+
+/** A mistake in a script, as opposed to a violation that the script exposes. */
+export class ScriptError extends Error {}
 
 export class Args {
-  readonly positionals: readonly string[];
-  readonly #options: ReadonlyMap<string, string>;
+  readonly words: string[] = [];
+  readonly options = new Map<string, string>();
+  /** The first two words, which name members in most commands. */
+  readonly node: string;
+  readonly peer: string;
 
   constructor(args: readonly string[]) {
-    this.positionals = args.filter((arg) => !arg.includes('='));
-    this.#options = new Map(args.filter((arg) => arg.includes('=')).map((arg) => splitOption(arg)));
+    for (const arg of args) {
+      const separator = arg.indexOf('=');
+      if (separator < 0) this.words.push(arg);
+      else this.options.set(arg.slice(0, separator), arg.slice(separator + 1));
+    }
+    [this.node = '', this.peer = ''] = this.words;
   }
 
-  positional(position: number): string {
-    const arg = this.positionals[position];
-    if (arg === undefined) throw new Error(`argument ${position + 1} is missing`);
-    return arg;
+  /** Throws unless the arguments fit `usage`, in which capitals stand for any word. NODE and PEER must be members. */
+  validate(usage: string, requireMember: (id: string) => void): void {
+    const fail = (problem: string): never => {
+      throw new ScriptError(`${problem}. Usage: ${usage}`);
+    };
+    const words = [...this.words];
+    for (const parameter of usage.split(' ').slice(1)) {
+      if (parameter.includes('=')) continue;
+      const name = parameter.replace(/[[\].]/g, '');
+      const fits =
+        words[0] !== undefined && (/^[A-Z]/.test(name) || name.split('|').includes(words[0]));
+      if (!fits && !parameter.startsWith('[')) fail(`expected ${name}`);
+      const values = fits ? words.splice(0, parameter.includes('...') ? Infinity : 1) : [];
+      if (name === 'NODE' || name === 'PEER') values.forEach(requireMember);
+    }
+    const isUnknown = (key: string): boolean =>
+      !usage.includes(`[${key}=`) && !usage.includes('NAME=');
+    const extra = words[0] ?? this.options.keys().find(isUnknown);
+    if (extra !== undefined) fail(`unexpected argument ${extra}`);
   }
 
-  number(position: number): number {
-    return parseNumber(this.positional(position));
-  }
-
-  option(name: string): string | undefined {
-    return this.#options.get(name);
-  }
-
-  numberOption(name: string): number | undefined {
-    const value = this.#options.get(name);
-    return value === undefined ? undefined : parseNumber(value);
-  }
-
-  get options(): ReadonlyMap<string, string> {
-    return this.#options;
+  /** Returns the word at a position, or the option with a name, as a number. */
+  number(key: number | string): number | undefined {
+    const text = typeof key === 'number' ? this.words[key] : this.options.get(key);
+    return text === undefined ? undefined : parseNumber(text);
   }
 }
 
-function splitOption(arg: string): [string, string] {
-  const separator = arg.indexOf('=');
-  return [arg.slice(0, separator), arg.slice(separator + 1)];
-}
-
-function parseNumber(text: string): number {
-  const value = Number(text);
-  if (!Number.isFinite(value)) throw new Error(`${text} is not a number`);
-  return value;
+export function parseNumber(text: string, max = 1e9): number {
+  if (!/^\d+$/.test(text) || Number(text) > max)
+    throw new ScriptError(`${text} is not an integer from 0 to ${max}`);
+  return Number(text);
 }

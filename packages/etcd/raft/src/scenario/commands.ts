@@ -1,191 +1,217 @@
-// The commands of the scenario language. Each one appends lines to the scenario's output.
-import { defaultConfig } from '../index.js';
-import type { Args } from './args.js';
+// The commands of the scenario language. docs/reference/raft-scenarios.md describes them.
+import { RaftError, defaultConfig } from '../index.js';
+import type { AcceptedProposal, MembershipChange, Message, Rejection } from '../index.js';
+import { Violation } from '../testing/index.js';
+import { formatEntries, formatStatus } from '../trace/format.js';
+import { Args, ScriptError, parseNumber } from './args.js';
+import { expectRecovery } from './recovery.js';
 import type { Scenario } from './scenario.js';
 
-const changeKinds = ['add', 'remove', 'update', 'addLearner'] as const;
+/** A command returns a reason if it does not apply, which depends on what the core under test has done. */
+type Command = (scenario: Scenario, args: Args) => string | undefined;
 
-export const commands = {
-  /** `campaign n1` starts an election immediately. */
-  campaign(scenario, args) {
-    const id = args.positional(0);
-    scenario.core(id).campaign();
-    scenario.processReadys(id);
+/** The settings of the `cluster` command, with their defaults. */
+export const settings = new Map(Object.entries({ askerConfirms: false, ...defaultConfig }));
+
+/** The key is the command's usage, against which `Args` validates the arguments. */
+const commandsByUsage: Readonly<Record<string, Command>> = {
+  'cluster NAME=TERMS... [set.SETTING=VALUE...]': bootCluster,
+  'join NAME'(scenario, { words: [id = ''] }) {
+    const hardState = { term: 0, vote: undefined, commit: 0 };
+    scenario.add(id, { hardState, snapshot: undefined, entries: [] });
   },
-
-  /** `change n1 add n4` proposes a membership change to n1. */
-  change(scenario, args) {
-    const id = args.positional(0);
-    const kind = changeKinds.find((candidate) => candidate === args.positional(1));
-    if (kind === undefined) throw new Error(`a change is one of ${changeKinds.join(', ')}`);
-    const context = new Uint8Array(0);
-    const result = scenario.core(id).proposeMembership({ kind, node: args.positional(2), context });
-    scenario.print(result.ok ? `the change is ${result.index}/${result.term}` : result.reason);
-    scenario.processReadys(id);
+  'campaign NODE'(scenario, { node }) {
+    scenario.input(node, 'times out', ({ core }) => core.campaign());
   },
-
-  /**
-   * `cluster n1=1,1,2 n2=1 n3= [set.preVote=off] ...` creates members. Each list gives the terms of
-   * that member's log entries, starting at index 2. `set.` options override the Raft config.
-   */
-  cluster(scenario, args) {
-    const config: Record<string, boolean | number> = {};
-    const logs = new Map<string, readonly number[]>();
-    for (const [name, value] of args.options) {
-      if (name.startsWith('set.')) {
-        const field = name.slice('set.'.length);
-        if (!(field in defaultConfig)) throw new Error(`unknown setting ${field}`);
-        config[field] = value === 'on' || value === 'off' ? value === 'on' : Number(value);
-      } else {
-        logs.set(name, value === '' ? [] : value.split(',').map(Number));
+  'tick NODE [COUNT]'(scenario, { node, words: [, count = '1'] }) {
+    scenario.recorder?.begin(node, `waits ${count} ${count === '1' ? 'tick' : 'ticks'}`);
+    for (let i = parseNumber(count, 10_000); i > 0; i -= 1)
+      scenario.input(node, undefined, ({ core }) => core.tick());
+  },
+  'wake NODE'(scenario, { node }) {
+    scenario.input(node, 'wakes up', ({ core, wakeToken = 0 }) => core.wake(wakeToken));
+  },
+  'propose NODE VALUE...'(scenario, { node, words }) {
+    scenario.input(node, 'gets a write from a client', ({ core }) => {
+      for (const value of words.slice(1)) {
+        const data = new Uint8Array(value.length).map((_, i) => value.charCodeAt(i));
+        printResult(scenario, value, core.propose(data));
       }
+    });
+  },
+  'read NODE ID [via=NODE]'(scenario, { node, words: [, idText = ''], options }) {
+    const [id, via = node] = [parseNumber(idText), options.get('via')];
+    if (scenario.member(node).reads.has(id)) throw new ScriptError(`read ${id} is still pending`);
+    if (via !== node && scenario.member(via).core.leader !== node)
+      return `${via} does not follow it`;
+    scenario.input(node, `gets a read from ${via === node ? 'a client' : via}`, (member) => {
+      const result = member.core.requestRead(id, via === node ? undefined : via);
+      if (result.ok) member.beginRead(id, via, scenario.appliedMax, scenario.queue);
+      else scenario.output?.push(result.reason);
+    });
+    return undefined;
+  },
+  'change NODE add|addLearner|remove|update NAME'(scenario, { node, words: [, kind, name = ''] }) {
+    const change = {
+      kind: kind as MembershipChange['kind'],
+      node: name,
+      context: new Uint8Array(0),
+    };
+    scenario.input(node, `gets a request: ${kind} ${name}`, ({ core }) => {
+      printResult(scenario, 'the change', core.proposeMembership(change));
+    });
+  },
+  'transfer NODE NAME'(scenario, { node, peer }) {
+    scenario.input(node, `gets a request: transfer to ${peer}`, ({ core }) => {
+      const result = core.transferLeadership(peer);
+      if (!result.ok) scenario.output?.push(result.reason);
+    });
+  },
+  'deliver NODE PEER [KIND] [last] [keep] [skip=COUNT]'(scenario, args) {
+    const [{ node, peer, words }, { queue }] = [args, scenario];
+    const kind = words[2] === 'last' || words[2] === 'keep' ? undefined : words[2];
+    let skipCount = args.number('skip') ?? 0;
+    const isOnLink = ({ from, to }: Message): boolean => from === node && to === peer;
+    const isChosen = (message: Message): boolean =>
+      isOnLink(message) && message.kind === (kind ?? message.kind) && (skipCount -= 1) < 0;
+    const position = queue[words.includes('last') ? 'findLastIndex' : 'findIndex'](isChosen);
+    const message = queue[position];
+    if (message === undefined) {
+      const kinds = queue.filter(isOnLink).map((other) => other.kind);
+      return `no such message. In flight: ${kinds.join(' ') || 'nothing'}`;
     }
-    scenario.configure(config);
-    for (const [id, log] of logs) scenario.add(id, [...logs.keys()], log);
-  },
-
-  /** `compact n1 5 [keep=4]` gives n1 a durable snapshot at index 5 and discards the entries before `keep`. */
-  compact(scenario, args) {
-    const index = args.number(1);
-    scenario.compact(args.positional(0), index, args.numberOption('keep') ?? index + 1);
-  },
-
-  /** `crash n1` kills n1. Its unsaved writes and incoming messages are lost. */
-  crash(scenario, args) {
-    scenario.crash(args.positional(0));
-  },
-
-  /** `cut n1 n2 n3` drops all messages between n1 and the other named members until `heal`. */
-  cut(scenario, args) {
-    const [id = '', ...others] = args.positionals;
-    for (const other of others) scenario.cut(id, other);
-  },
-
-  /**
-   * `deliver n1 n2 [last] [keep]` delivers the oldest message from n1 to n2, or the newest with
-   * `last`. With `keep`, a copy stays in flight.
-   */
-  deliver(scenario, args) {
-    const [from, to, ...flags] = args.positionals;
-    const matching = scenario.queue.filter((message) => message.from === from && message.to === to);
-    const message = flags.includes('last') ? matching.at(-1) : matching[0];
-    if (message === undefined) throw new Error(`no message in flight from ${from} to ${to}`);
-    if (!flags.includes('keep')) scenario.queue.splice(scenario.queue.indexOf(message), 1);
+    if (!words.includes('keep')) queue.splice(position, 1);
     scenario.deliver(message);
+    return undefined;
   },
-
-  /** `disk n1 hold` delays all saves of n1, and `disk n1 release` completes them. */
-  disk(scenario, args) {
-    const id = args.positional(0);
-    if (args.positional(1) === 'hold') scenario.holdDisk(id);
-    else scenario.releaseDisk(id);
+  'run [quietly]'(scenario, { words }) {
+    const lineCount = scenario.output?.length ?? 0;
+    scenario.run();
+    if (words.length > 0) scenario.output?.splice(lineCount);
   },
-
-  /** `drop [n1 n2]` drops all messages in flight, or only those from n1 to n2. */
-  drop(scenario, args) {
-    const [from, to] = args.positionals;
+  'drop [NODE] [PEER]'(scenario, { words: [node, peer] }) {
     scenario.queue = scenario.queue.filter(
-      (message) => from !== undefined && (message.from !== from || message.to !== to),
+      ({ from, to }) => from !== (node ?? from) || to !== (peer ?? to),
     );
   },
-
-  /** `heal` restores all links. */
-  heal(scenario, args) {
-    if (args.positionals.length > 0) throw new Error('heal takes no arguments');
-    scenario.heal();
+  'cut NODE PEER...'(scenario, { node, words: [, ...peers] }) {
+    for (const peer of peers) scenario.cuts.add(`${node} ${peer}`).add(`${peer} ${node}`);
+    scenario.recorder?.begin(node, `is cut off from ${peers.join(' ')}`);
   },
-
-  /** `join n4` starts a new member with an empty disk. */
-  join(scenario, args) {
-    scenario.add(args.positional(0), [], []);
+  heal(scenario) {
+    scenario.cuts.clear();
+    scenario.recorder?.begin(undefined, 'all links are healed');
   },
-
-  /** `log [n1 ...]` prints the durable log of each member. */
-  log(scenario, args) {
-    for (const id of args.positionals.length > 0 ? args.positionals : scenario.ids) {
-      scenario.print(`${id} ${scenario.formatLog(id)}`);
+  'report NODE PEER gone|unreachable|reachable|snapshot-sent|snapshot-failed'(scenario, args) {
+    const [node = '', peer = '', report] = args.words;
+    scenario.input(node, `is told by its transport: ${peer} ${report}`, ({ core }) => {
+      if (report === 'gone') core.leaderLost(peer);
+      else if (report === 'unreachable') core.reportUnreachable(peer);
+      else if (report === 'reachable') core.reportReachable(peer);
+      else core.reportSnapshot(peer, report === 'snapshot-sent');
+    });
+  },
+  'disk NODE hold|save|release'(scenario, { node, words: [, action] }) {
+    scenario.input(node, action === 'hold' ? 'has a stalled disk' : 'finishes saving', (member) => {
+      if (action !== 'save') member.isDiskHeld = action === 'hold';
+      if (action !== 'hold') scenario.save(member, action === 'save' ? 1 : Infinity);
+    });
+  },
+  'batch NODE start|end'(scenario, { node, words: [, action] }) {
+    scenario.input(node, `${action}s a batch of inputs`, (member) => {
+      member.isBatching = action === 'start';
+    });
+  },
+  'compact NODE [INDEX] [keep=INDEX]'(scenario, args) {
+    const index = args.number(1) ?? scenario.member(args.node).view.applied;
+    const isCompacted = scenario.compact(args.node, index, args.number('keep'));
+    return isCompacted ? undefined : `it has not applied entry ${index} since its last snapshot`;
+  },
+  'crash NODE [power] [saved=COUNT]'(scenario, args) {
+    scenario.recorder?.begin(args.node, 'crashes');
+    scenario.kill(args.node, args.words.length > 1, args.number('saved'));
+    scenario.queue = scenario.queue.filter(({ to }) => to !== args.node);
+  },
+  'restart NODE [power] [saved=COUNT]'(scenario, args) {
+    scenario.recorder?.begin(args.node, args.words.length > 1 ? 'loses power' : 'restarts');
+    scenario.kill(args.node, args.words.length > 1, args.number('saved'));
+    scenario.start(args.node);
+  },
+  recover: expectRecovery,
+  'log [NODE...]'(scenario, { words }) {
+    for (const id of words.length > 0 ? words : scenario.disks.keys()) {
+      const { snapshot, entries } = scenario.disk(id);
+      const base = snapshot === undefined ? 'nothing' : `${snapshot.index}/${snapshot.term}`;
+      scenario.output?.push(`${id} after ${base}: ${formatEntries(entries)}`.trimEnd());
     }
   },
-
-  /** `lost n2 n1` reports to n2 that the process of its leader n1 is gone. */
-  lost(scenario, args) {
-    const id = args.positional(0);
-    scenario.core(id).leaderLost(args.positional(1));
-    scenario.processReadys(id);
-  },
-
-  /** `propose n1 x y` proposes commands to n1, all before its next Ready. */
-  propose(scenario, args) {
-    const [id = '', ...commands] = args.positionals;
-    for (const command of commands) {
-      const data = Uint8Array.from(command, (char) => char.charCodeAt(0));
-      const result = scenario.core(id).propose(data);
-      scenario.print(result.ok ? `${command} is ${result.index}/${result.term}` : result.reason);
-    }
-    scenario.processReadys(id);
-  },
-
-  /** `read n1 7` requests a linearizable read with ID 7 from n1. */
-  read(scenario, args) {
-    const id = args.positional(0);
-    const result = scenario.core(id).requestRead(args.number(1));
-    if (!result.ok) scenario.print(result.reason);
-    scenario.processReadys(id);
-  },
-
-  /** `restart n1` starts n1 from the state on its disk. */
-  restart(scenario, args) {
-    scenario.start(args.positional(0));
-  },
-
-  /** `run` delivers messages until none are in flight. `run quietly` also suppresses the output. */
-  run(scenario, args) {
-    const lineCount = scenario.lines.length;
-    scenario.run();
-    if (args.positionals[0] === 'quietly') scenario.lines.length = lineCount;
-  },
-
-  /** `status [n1 ...]` prints each member's role and indexes, and a leader's progress for each follower. */
-  status(scenario, args) {
-    for (const id of args.positionals.length > 0 ? args.positionals : scenario.ids) {
-      const status = scenario.core(id).status();
-      const { role, term, leader, commit, applied, voters, learners, progress } = status;
-      const learnerText = learners.length === 0 ? '' : ` learners ${learners.join(' ')}`;
-      const summary = `commit ${commit} applied ${applied} voters ${voters.join(' ')}${learnerText}`;
-      scenario.print(`${id} ${role} term ${term} leader ${leader ?? '-'} ${summary}`);
-      for (const [other, { state, match, next, inflight }] of progress) {
-        scenario.print(`  ${other} ${state} match ${match} next ${next} inflight ${inflight}`);
-      }
+  'status [NODE...]'(scenario, { words }) {
+    for (const id of words.length > 0 ? words : scenario.disks.keys()) {
+      const status = scenario.members.get(id)?.core.status();
+      scenario.output?.push(...(status === undefined ? [`${id} down`] : formatStatus(status)));
     }
   },
+};
 
-  /** `tick n1 10` advances the clock of one member. */
-  tick(scenario, args) {
-    const id = args.positional(0);
-    const count = args.positionals.length > 1 ? args.number(1) : 1;
-    for (let i = 0; i < count; i += 1) {
-      scenario.core(id).tick();
-      scenario.processReadys(id);
-    }
-  },
+const commands = new Map(
+  Object.entries(commandsByUsage).map(([usage, run]) => [usage.split(' ')[0], { usage, run }]),
+);
 
-  /** `transfer n1 n2` transfers leadership from n1 to n2. */
-  transfer(scenario, args) {
-    const id = args.positional(0);
-    const result = scenario.core(id).transferLeadership(args.positional(1));
-    if (!result.ok) scenario.print(result.reason);
-    scenario.processReadys(id);
-  },
+/**
+ * Runs one line of a script, and returns the reason if it does not apply. Throws a `ScriptError` for a
+ * mistake in the line, and a `Violation` if the line makes the core break an invariant or throw.
+ * The search turns `isValidated` off for the lines that it writes.
+ */
+export function runCommand(
+  scenario: Scenario,
+  line: string,
+  isValidated = true,
+): string | undefined {
+  const [name, ...rest] = line.split(' ');
+  const command = commands.get(name);
+  if (command === undefined)
+    throw new ScriptError(
+      `unknown command ${name}. Use one of: ${[...commands.keys()].join(', ')}`,
+    );
+  if ((name === 'cluster') !== (scenario.disks.size === 0))
+    throw new ScriptError(
+      'a script starts with its only "cluster" line, such as "cluster n1= n2="',
+    );
+  try {
+    const args = new Args(rest);
+    if (isValidated) args.validate(command.usage, (id) => scenario.disk(id));
+    return command.run(scenario, args);
+  } catch (error) {
+    if (error instanceof ScriptError || error instanceof Violation) throw error;
+    throw scenario.results.first ?? new Violation('a member goes on', String(error));
+  }
+}
 
-  /** `unreachable n1 n2` reports to n1 that its connection to n2 was lost. */
-  unreachable(scenario, args) {
-    const id = args.positional(0);
-    scenario.core(id).reportUnreachable(args.positional(1));
-    scenario.processReadys(id);
-  },
+function bootCluster(scenario: Scenario, { options }: Args): undefined {
+  const config: Record<string, boolean | number> = {};
+  const logs = new Map<string, readonly number[]>();
+  for (const [name, value] of options) {
+    const setting = name.slice('set.'.length);
+    if (!name.startsWith('set.'))
+      logs.set(name, value ? value.split(',').map((term) => parseNumber(term, 1e6)) : []);
+    else if (typeof settings.get(setting) === 'number') config[setting] = parseNumber(value);
+    else if (settings.has(setting) && /^(on|off)$/.test(value)) config[setting] = value === 'on';
+    else if (settings.has(setting)) throw new ScriptError(`${setting} must be on or off`);
+    else throw new ScriptError(`unknown ${name}. Use one of: ${[...settings.keys()].join(', ')}`);
+  }
+  const isDescending = (log: readonly number[]): boolean =>
+    log.some((term, i) => term < (log[i - 1] ?? 1));
+  if (logs.size === 0 || logs.values().some(isDescending))
+    throw new ScriptError('give each member the ascending terms of its log, such as n1=1,1,2');
+  try {
+    scenario.boot(config, logs);
+  } catch (error) {
+    if (error instanceof Violation)
+      throw new ScriptError('logs must match up to an entry that they share');
+    throw error instanceof RaftError ? new ScriptError(error.message) : error;
+  }
+}
 
-  /** `wake n1` fires the wake-up timer that n1 requested. */
-  wake(scenario, args) {
-    scenario.wake(args.positional(0));
-  },
-} satisfies Readonly<Record<string, (scenario: Scenario, args: Args) => void>>;
+function printResult(scenario: Scenario, name: string, result: AcceptedProposal | Rejection): void {
+  scenario.output?.push(result.ok ? `${name} is ${result.index}/${result.term}` : result.reason);
+}

@@ -1,193 +1,169 @@
-// The test cluster of a scenario: a few members, a network that delivers only on command, disks
-// whose saves can be delayed, and a trace of all effects. Nothing happens unless the script asks
-// for it.
+// The cluster of a scenario: a few members, a network that delivers only on command, and disks
+// whose saves can be delayed. Nothing happens unless the script asks for it, and every effect is
+// checked against Raft's invariants.
 import { RaftNode, defaultConfig } from '../index.js';
-import type {
-  Entry,
-  HardState,
-  Message,
-  NodeId,
-  RaftConfig,
-  Ready,
-  SnapshotMeta,
-  Term,
-} from '../index.js';
-import { formatEntry, formatMessage, formatReady } from './format.js';
-
-type ScenarioMember = {
-  core: RaftNode | undefined;
-  hardState: HardState;
-  snapshot: SnapshotMeta | undefined;
-  entries: Entry[];
-  /** Readys whose saves have not completed. */
-  unsaved: Ready[];
-  isDiskHeld: boolean;
-  wakeToken: number;
-};
+import type { Entry, Message, NodeId, RaftConfig, Recovered, Term } from '../index.js';
+import { CheckResults, RaftChecker, Violation } from '../testing/index.js';
+import { formatEntries, formatMessage, formatReady } from '../trace/format.js';
+import type { TraceRecorder } from '../trace/recorder.js';
+import { ScriptError } from './args.js';
+import { Disk } from './disk.js';
+import { Member } from './member.js';
 
 const stepsMax = 2_000;
+/** Members always use the shortest election timeout, because scripts count ticks. */
+const random = { next: () => 0 };
 
 export class Scenario {
-  readonly #members = new Map<NodeId, ScenarioMember>();
-  readonly #cuts = new Set<string>();
-  #config: Partial<RaftConfig> = {};
+  readonly results = new CheckResults();
+  readonly disks = new Map<NodeId, Disk>();
+  /** The members that are running. */
+  readonly members = new Map<NodeId, Member>();
+  /** The links that drop messages, each as "FROM TO". */
+  readonly cuts = new Set<string>();
+  config = defaultConfig;
   /** Messages in flight, in the order in which they were sent. */
   queue: Message[] = [];
-  lines: string[] = [];
+  /** The highest index that any member has applied. */
+  appliedMax = 0;
+  /** The search sets neither the output lines nor the recorder, which makes it much faster. */
+  output: string[] | undefined;
+  recorder: TraceRecorder | undefined;
+  #checker = new RaftChecker(this.results);
 
-  print(line: string): void {
-    this.lines.push(line);
+  /** Starts the first members. Index 1 is a snapshot with the voters, and `logs` has the terms of the later entries. */
+  boot(settings: Partial<RaftConfig>, logs: ReadonlyMap<NodeId, readonly Term[]>): void {
+    this.config = { ...defaultConfig, ...settings };
+    this.#checker = new RaftChecker(this.results, this.config);
+    const snapshot = { index: 1, term: 1, voters: [...logs.keys()] };
+    const fields = { kind: 'command', data: new Uint8Array(0), change: undefined } as const;
+    const toEntry = (term: Term, i: number): Entry => ({ index: i + 2, term, ...fields });
+    const entryLists = [...logs.values()].map((log) => log.map(toEntry));
+    this.#checker.bootedFromSnapshot(snapshot, entryLists);
+    for (const [id, log] of logs) {
+      const hardState = { term: log.at(-1) ?? 1, vote: undefined, commit: 1 };
+      this.add(id, { hardState, snapshot, entries: log.map(toEntry) });
+    }
   }
 
-  configure(config: Partial<RaftConfig>): void {
-    this.#config = config;
-  }
-
-  /**
-   * Adds and starts a member. `log` gives the terms of its entries from index 2 on. Index 1 is a
-   * snapshot that holds the initial voters.
-   */
-  add(id: NodeId, voters: readonly NodeId[], log: readonly Term[]): void {
-    const snapshot = voters.length === 0 ? undefined : { index: 1, term: 1, voters };
-    const entries = log.map((term, i): Entry => {
-      return { index: i + 2, term, kind: 'command', data: new Uint8Array(0), change: undefined };
-    });
-    const term = log.at(-1) ?? (voters.length === 0 ? 0 : 1);
-    const hardState = { term, vote: undefined, commit: snapshot?.index ?? 0 };
-    const initial = { unsaved: [], isDiskHeld: false, wakeToken: 0 };
-    this.#members.set(id, { core: undefined, hardState, snapshot, entries, ...initial });
+  add(id: NodeId, state: Recovered): void {
+    if (this.disks.has(id)) throw new ScriptError(`${id} exists already`);
+    this.disks.set(id, new Disk(state));
     this.start(id);
   }
 
   start(id: NodeId): void {
-    const member = this.#member(id);
-    const { hardState, snapshot, entries } = member;
-    member.core = new RaftNode(
-      // Always use the shortest election timeout, because scenarios count ticks.
-      { ...defaultConfig, ...this.#config, id, random: { next: () => 0 } },
-      { hardState, snapshot, entries: [...entries] },
-    );
-    this.processReadys(id);
+    const disk = this.disk(id);
+    const core = new RaftNode({ ...this.config, id, random }, disk);
+    const view = this.#checker.started(id, disk, disk);
+    this.members.set(id, new Member(core, view, disk, this.results));
+    this.recorder?.observe(id, core, disk.entries);
+    this.input(id, undefined, () => undefined);
   }
 
-  /** Kills a member. Its unsaved writes are lost. */
-  crash(id: NodeId): void {
-    const member = this.#member(id);
-    member.core = undefined;
-    member.unsaved = [];
-    this.queue = this.queue.filter(({ to }) => to !== id);
+  /** Kills a member. Of its held saves, only the first `savedCount` reach the disk. */
+  kill(id: NodeId, losesPower: boolean, savedCount = 0): void {
+    const disk = this.disk(id);
+    for (const ready of this.members.get(id)?.unsaved.slice(0, savedCount) ?? []) disk.write(ready);
+    if (losesPower) disk.unsynced = [];
+    disk.sync();
+    this.members.delete(id);
+    this.recorder?.stopped(id);
   }
 
-  core(id: NodeId): RaftNode {
-    const { core } = this.#member(id);
-    if (core === undefined) throw new Error(`${id} is not running`);
-    return core;
+  disk(id: NodeId): Disk {
+    const disk = this.disks.get(id);
+    if (disk !== undefined) return disk;
+    throw new ScriptError(`unknown member ${id}. Use one of: ${[...this.disks.keys()].join(', ')}`);
   }
 
-  get ids(): readonly NodeId[] {
-    return [...this.#members.keys()];
+  member(id: NodeId): Member {
+    const member = this.members.get(id);
+    if (member !== undefined) return member;
+    this.disk(id);
+    throw new ScriptError(`${id} is not running. Start it with "restart ${id}"`);
   }
 
-  cut(a: NodeId, b: NodeId): void {
-    this.#cuts.add(`${a} ${b}`).add(`${b} ${a}`);
-  }
-
-  heal(): void {
-    this.#cuts.clear();
-  }
-
-  processReadys(id: NodeId): void {
-    const member = this.#member(id);
-    while (member.core?.hasReady() === true) {
-      const ready = member.core.ready();
-      for (const line of formatReady(ready)) this.print(`${id} ${line}`);
-      this.#send(ready.messages);
+  /** Passes an input to a member, and performs its effects. `cause` describes the input in the trace. */
+  input(id: NodeId, cause: string | undefined, run: (member: Member) => void): void {
+    const member = this.member(id);
+    const { core, view } = member;
+    if (cause !== undefined) this.recorder?.begin(id, cause);
+    run(member);
+    this.recorder?.observe(id, core);
+    this.#checker.looked(view, core);
+    for (let count = 0; !member.isBatching && core.hasReady(); count += 1) {
+      if (count > stepsMax) throw new Violation('liveness', `${id} never stops producing Readys`);
+      const ready = core.ready();
+      this.output?.push(...formatReady(ready).map((line) => `${id} ${line}`));
+      this.recorder?.readied(id, core, ready);
+      this.#checker.readied(view, core, ready);
+      member.checkReads(ready);
+      this.appliedMax = Math.max(this.appliedMax, view.applied);
+      this.#send(member, ready.messages);
       member.wakeToken = ready.wake?.token ?? member.wakeToken;
       member.unsaved.push(ready);
-      if (!member.isDiskHeld) this.#save(id);
+      if (!member.isDiskHeld) this.save(member);
     }
+    member.checkMatchIndexes(this.disks);
+    if (this.results.first !== undefined) throw this.results.first;
   }
 
-  holdDisk(id: NodeId): void {
-    this.#member(id).isDiskHeld = true;
+  /** Completes the oldest `count` saves of a member. */
+  save(member: Member, count = Infinity): void {
+    const saves = member.unsaved.splice(0, count);
+    for (const ready of saves) member.disk.write(ready);
+    const last = saves.at(-1);
+    if (last === undefined) return;
+    member.core.saved(last.number);
+    this.recorder?.observe(member.view.id, member.core);
+    this.#checker.looked(member.view, member.core);
+    for (const { messagesAfterSave } of saves) this.#send(member, messagesAfterSave);
   }
 
-  releaseDisk(id: NodeId): void {
-    this.#member(id).isDiskHeld = false;
-    this.#save(id);
-    this.processReadys(id);
-  }
-
-  wake(id: NodeId): void {
-    this.core(id).wake(this.#member(id).wakeToken);
-    this.processReadys(id);
-  }
-
-  compact(id: NodeId, index: number, keepFrom: number): void {
-    const member = this.#member(id);
-    const core = this.core(id);
-    const entry = member.entries.find((logEntry) => logEntry.index === index);
-    if (entry === undefined) throw new Error(`${id} has no entry ${index}`);
-    member.snapshot = { index, term: entry.term, voters: [...core.voters].sort() };
-    member.entries = member.entries.filter((logEntry) => logEntry.index >= keepFrom);
-    core.compact(member.snapshot, keepFrom);
+  /** Returns false unless the member has applied `index` since its last snapshot. */
+  compact(id: NodeId, index: number, keepFrom = index + 1): boolean {
+    const { disk, view, unsaved } = this.member(id);
+    const term = disk.at(index)?.term;
+    const isNew = index > (disk.snapshot?.index ?? 0) && unsaved.every((ready) => !ready.snapshot);
+    if (term === undefined || !isNew || index > view.applied) return false;
+    const { voters, learners } = this.#checker.members.at(index);
+    const snapshot = { index, term, voters: voters.toSorted(), learners };
+    disk.snapshot = snapshot;
+    disk.entries = disk.entries.filter((entry) => entry.index >= Math.min(keepFrom, index + 1));
+    this.input(id, `takes a snapshot at ${index}`, ({ core }) => core.compact(snapshot, keepFrom));
+    return true;
   }
 
   /** Delivers one message, or drops it if the recipient is not running. */
   deliver(message: Message): void {
-    const { core } = this.#member(message.to);
-    if (core === undefined) return;
-    core.step(message);
-    this.processReadys(message.to);
-    if (message.kind !== 'snapshot') return;
-    this.#member(message.from).core?.reportSnapshot(message.to, true);
-    this.processReadys(message.from);
+    const { from, to } = message;
+    if (!this.members.has(to)) return;
+    this.recorder?.received(message);
+    this.input(to, undefined, (member) => member.step(message));
+    if (message.kind !== 'snapshot' || !this.members.has(from)) return;
+    this.input(from, undefined, ({ core }) => core.reportSnapshot(to, true));
   }
 
   /** Delivers messages until none are in flight. */
   run(): void {
-    for (let steps = 0; ; steps += 1) {
+    for (let steps = 0; steps < stepsMax; steps += 1) {
       const message = this.queue.shift();
       if (message === undefined) return;
-      if (steps > stepsMax) throw new Error('the members never stop sending messages');
       this.deliver(message);
     }
+    throw new Violation('liveness', 'the members never stop sending messages');
   }
 
-  formatLog(id: NodeId): string {
-    const { snapshot, entries } = this.#member(id);
-    const base = snapshot === undefined ? 'nothing' : `${snapshot.index}/${snapshot.term}`;
-    return [`after ${base}:`, ...entries.map(formatEntry)].join(' ');
-  }
-
-  #member(id: NodeId): ScenarioMember {
-    const member = this.#members.get(id);
-    if (member === undefined) throw new Error(`unknown member ${id}`);
-    return member;
-  }
-
-  #send(messages: readonly Message[]): void {
+  #send({ view }: Member, messages: readonly Message[]): void {
     for (const message of messages) {
-      const isLost =
-        this.#cuts.has(`${message.from} ${message.to}`) || !this.#members.has(message.to);
-      this.print(`${formatMessage(message)}${isLost ? ' (lost)' : ''}`);
+      const { from, to } = message;
+      const isLost = !this.disks.has(to) || (this.cuts.size > 0 && this.cuts.has(`${from} ${to}`));
+      const suffix = isLost ? ' (lost)' : '';
+      this.output?.push(`${from} > ${to}: ${formatMessage(message, formatEntries)}${suffix}`);
+      this.recorder?.sent(message);
+      this.#checker.sent(view, message);
       if (!isLost) this.queue.push(message);
     }
-  }
-
-  #save(id: NodeId): void {
-    const member = this.#member(id);
-    const unsaved = member.unsaved.splice(0);
-    for (const { hardState, snapshot, entries } of unsaved) {
-      member.hardState = hardState ?? member.hardState;
-      if (snapshot !== undefined) Object.assign(member, { snapshot, entries: [] });
-      const first = entries[0];
-      if (first === undefined) continue;
-      member.entries = [...member.entries.filter(({ index }) => index < first.index), ...entries];
-    }
-    const last = unsaved.at(-1);
-    if (last === undefined) return;
-    member.core?.saved(last.number);
-    for (const { messagesAfterSave } of unsaved) this.#send(messagesAfterSave);
   }
 }

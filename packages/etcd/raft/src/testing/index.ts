@@ -2,6 +2,7 @@
 export { RaftChecker } from './raft-checker.js';
 export type { DurableLog, MemberView } from './raft-checker.js';
 export { CheckResults, Violation } from './check-results.js';
-export { extendLogHash, mixHash } from './hash.js';
+export { guarantees } from './guarantees.js';
+export { mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
 export type { TimedEvent } from './event-heap.js';

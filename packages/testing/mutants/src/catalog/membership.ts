@@ -53,7 +53,6 @@ export const membershipMutants: readonly Mutant[] = [
     from: 'return getPendingRemoval(core) === core.id;',
     to: 'return false;',
     judge: 'core',
-    aim: 'leaving leaders',
     violates: /liveness/,
   },
   {
@@ -108,7 +107,6 @@ export const membershipMutants: readonly Mutant[] = [
     from: 'for (const voter of core.voters) {\n    if (voter === core.id)',
     to: 'for (const voter of [...core.voters, ...core.learners]) {\n    if (voter === core.id)',
     judge: 'core',
-    aim: 'learners',
     violates: /more than half of the voters/,
   },
   {

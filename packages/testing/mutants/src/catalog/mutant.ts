@@ -12,8 +12,7 @@ export type Edit = {
 /**
  * The checker that must catch a mutant:
  * - `cluster` simulates complete servers with @corral/sim.
- * - `core` simulates only the Raft core (packages/etcd/raft/test/simulation), which finds rare
- *   interleavings sooner.
+ * - `core` runs the search of @corral/sim on the Raft core alone, which finds rare interleavings sooner.
  * - `tests` runs a test file, for bugs that no simulation reaches.
  */
 type CheckerName = 'cluster' | 'core' | 'tests';
@@ -45,10 +44,7 @@ export type Mutant = Bug & {
   readonly seenIn?: string;
   /** The checker that must catch the bug. Default: `cluster`. */
   readonly judge?: CheckerName;
-  /**
-   * The name of the simulation settings to use. For the `core` checker, they make the interleaving
-   * that triggers the bug more likely. For `cluster`, this is the name of a profile.
-   */
+  /** The name of the profile that the `cluster` checker uses. */
   readonly aim?: string;
   /** The test file for the `tests` checker, relative to packages/. */
   readonly tests?: string;

@@ -22,7 +22,6 @@ export const readMutants: readonly Mutant[] = [
     from: 'if (pending.number > round) break;',
     to: 'if (pending.number > round + 1_000_000) break;',
     judge: 'core',
-    aim: 'old leaders',
     violates: /linearizable/,
   },
   {
@@ -43,7 +42,6 @@ export const readMutants: readonly Mutant[] = [
     from: 'return isMajority(core, new Set([core.id, requester]));',
     to: 'return core.voters.size > 0;',
     judge: 'core',
-    aim: 'minorities',
     violates: /linearizable/,
   },
   {

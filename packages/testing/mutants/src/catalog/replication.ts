@@ -33,7 +33,7 @@ export const replicationMutants: readonly Mutant[] = [
       'const lastVerified = prevIndex + entries.length;\n' +
       '  if (core.log.lastIndex > lastVerified) core.log.truncateFrom(lastVerified + 1, 0);',
     judge: 'core',
-    violates: /a member goes on|committed|completeness|state machine|durable/,
+    violates: /removed only on a conflict/,
   },
   {
     name: 'no-previous-entry',
@@ -54,7 +54,6 @@ export const replicationMutants: readonly Mutant[] = [
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex',
     also: [probeInSmallSteps],
     judge: 'core',
-    aim: 'leftovers',
     violates:
       /acknowledgement is true|it had acknowledged are gone|machine safety|committed|completeness/,
   },
@@ -67,7 +66,6 @@ export const replicationMutants: readonly Mutant[] = [
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex: 0, hintTerm: 0 });\n    return;',
     also: [probeInSmallSteps],
     judge: 'core',
-    aim: 'leftovers',
     violates: /an acknowledgement is true/,
   },
   {
@@ -78,8 +76,7 @@ export const replicationMutants: readonly Mutant[] = [
     from: 'if (index <= core.commit || core.log.term(index) !== core.term) return;',
     to: 'if (index <= core.commit) return;',
     judge: 'core',
-    aim: 'leftovers',
-    violates: /leader completeness|state machine safety|committed|linearizable/,
+    violates: /leader completeness/,
   },
   {
     name: 'commits-alone',
@@ -99,7 +96,6 @@ export const replicationMutants: readonly Mutant[] = [
     to: 'core.advanceCommit(Math.min(commit, core.log.lastIndex));',
     also: [probeInSmallSteps],
     judge: 'core',
-    aim: 'leftovers',
     violates: /state machine safety|committed/,
   },
   {
@@ -162,7 +158,6 @@ export const replicationMutants: readonly Mutant[] = [
     from: 'if (meta.index <= core.commit) {',
     to: 'if (meta.index === 0) {',
     judge: 'core',
-    aim: 'old snapshots',
     violates: /commit index only grows|old snapshots are ignored/,
   },
   {
@@ -173,8 +168,7 @@ export const replicationMutants: readonly Mutant[] = [
     from: 'if (core.log.term(meta.index) === meta.term) {',
     to: 'if (meta.index === 0) {',
     judge: 'core',
-    aim: 'old snapshots',
-    violates: /a member goes on|completeness|committed/,
+    violates: /removed only on a conflict|completeness|committed/,
   },
   {
     name: 'repeat-behind-snapshot',

@@ -10,7 +10,7 @@ import { applyEdits, repoRoot } from './plant.js';
 /** The entry module of each checker. It must export `findFailure`, a `SeedRunner` (see run-seeds.ts). */
 const checkerModules = {
   cluster: 'packages/testing/sim/test/mutant-checker.ts',
-  core: 'packages/etcd/raft/test/simulation/mutant-checker.ts',
+  core: 'packages/testing/sim/test/core-mutant-checker.ts',
 };
 
 export async function bundleChecker(

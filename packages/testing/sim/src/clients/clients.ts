@@ -121,6 +121,7 @@ export class Clients {
     roundTrip<Outcome>(
       this.#sim,
       machine,
+      () => `${clientName} ${action.kind} ${key}${'value' in action ? `=${action.value}` : ''}`,
       ({ app, process }, respond) => {
         if (app === undefined || this.#prng.next() >= options.http) {
           void this.#serve(machine, path, action).then(respond);

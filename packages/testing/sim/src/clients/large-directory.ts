@@ -80,6 +80,7 @@ export class LargeDirectoryClient {
       roundTrip<TextResponse>(
         this.#sim,
         machine,
+        () => `${httpRequest.method} ${httpRequest.url}`,
         ({ app, process }, respond) => {
           if (app === undefined) return;
           const onEnd = ({ status }: { status: number }, body: string): void =>

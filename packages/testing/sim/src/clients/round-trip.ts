@@ -12,14 +12,15 @@ type RequestTarget = { readonly app: App | undefined; readonly process: SimProce
  */
 export type NoResponse = 'nobody' | 'lost';
 
-/** Delivers a request by calling `serve` in the member's process. Calls `onResult` exactly once. */
+/** Delivers a request by calling `serve` in the member's process. Calls `onResult` exactly once. `describe` names the request in a trace. */
 export function roundTrip<Response>(
   sim: SimContext,
   machine: Machine | undefined,
+  describe: () => string,
   serve: (target: RequestTarget, respond: (response: Response) => void) => void,
   onResult: (result: Response | NoResponse) => void,
 ): void {
-  const { loop, network, options } = sim;
+  const { loop, network, options, recorder } = sim;
   const { process, app } = machine ?? {};
   let isFinished = false;
   let cleanUp = (): void => undefined;
@@ -27,6 +28,7 @@ export function roundTrip<Response>(
     if (isFinished) return;
     isFinished = true;
     cleanUp();
+    if (typeof result === 'string') recorder?.begin('clients', `no response to ${describe()}`);
     onResult(result);
   };
   if (process === undefined || machine?.backend === undefined) {
@@ -40,9 +42,16 @@ export function roundTrip<Response>(
     timeout.run = undefined;
     removeDeathListener();
   };
+  const received = recorder?.send('clients', machine.host, describe());
   process.after(network.delay(), () => {
+    received?.();
     serve({ app, process }, (response) => {
-      loop.scheduleAt(loop.now + network.delay(), () => finish(response));
+      const format = (): string => `${describe()}: ${JSON.stringify(response).slice(0, 200)}`;
+      const returned = recorder?.send(machine.host, 'clients', format());
+      loop.scheduleAt(loop.now + network.delay(), () => {
+        returned?.();
+        finish(response);
+      });
     });
   });
 }

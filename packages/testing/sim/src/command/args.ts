@@ -7,8 +7,19 @@ import type { SimOptions } from '../options/options.js';
 import { profileNames } from '../options/profiles.js';
 import type { ProfileName } from '../options/profiles.js';
 
+const commandNames = ['seeds', 'search', 'run', 'crash-points', 'corruption', 'scale'] as const;
+
+/** The options that a command other than `seeds` shares with it. */
+const sharedOptions = { search: ['seeds', 'minutes', 'out'], run: ['out'] };
+
 export type Command = {
-  readonly kind: 'seeds' | 'crash-points' | 'corruption' | 'scale';
+  readonly kind: (typeof commandNames)[number];
+  /** The script, for the `run` command only. */
+  readonly file: string;
+  /** The directory for the page and the script. If undefined, a temporary directory is created. */
+  readonly outDir: string | undefined;
+  /** True if the search of the Raft core takes the first half of the time limit. */
+  readonly searchesFirst: boolean;
   readonly from: number;
   /** The last seed. Infinity means that seeds run until the time limit. */
   readonly to: number;
@@ -37,9 +48,13 @@ export const usage = `corral-sim: deterministic simulation of a cluster of Corra
 Members run in one process on a virtual clock, network and disk. The seed determines the whole run.
 
 Usage:
-  corral-sim --seed N           Run one seed
-  corral-sim --seeds FROM..TO   Run a range of seeds
-  corral-sim --minutes M        Run seeds for M minutes, starting at --seed or at a random seed
+  corral-sim [--minutes M]      Search the Raft core, then simulate whole members, for M minutes in all
+                                (default: 1). With --seed, --profile or --settings, only simulate
+  corral-sim --seed N           Simulate one seed
+  corral-sim --seeds FROM..TO   Simulate a range of seeds
+  corral-sim search             Search the Raft core for a violation, and reduce it to a short script.
+                                Takes --seed, --seeds and --minutes (default: 0.5)
+  corral-sim run FILE           Run a scenario script against the Raft core, and draw it
   corral-sim crash-points       Crash a member at each of its disk operations, and check its recovery
   corral-sim corruption         Corrupt a member's files at random, and check its recovery
   corral-sim scale              Measure the load that fleet workers put on a cluster
@@ -50,7 +65,9 @@ Options for running seeds:
                     One of: ${profileNames.join(', ')}
   --settings JSON   Override settings that the seed would choose, such as '{"members":5}'
   --world JSON      Alias of --settings
-  --trace           Print the event log of the first seed to stderr
+  --trace           Print the faults, messages and requests of the first seed to stderr
+  --out DIR         Where to write the page and the script, also for search and run
+                    (default: a new temporary directory)
   --shrink          If a seed fails, search for simpler settings that fail in the same way
 
 Options for scale:
@@ -62,7 +79,7 @@ Options for all commands:
   -o json           Print the result to stdout as JSON
   -h, --help        Show this help
 
-Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10 a bug in the simulator.
+Exit codes: 0 no violation, 2 invalid arguments or script, 9 an invariant was violated, 10 a bug in the simulator.
 `;
 
 /** `defaultSeed` is the first seed if the arguments do not specify one. */
@@ -91,17 +108,22 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
       trace: booleanOption,
       shrink: booleanOption,
       output: { ...stringOption, short: 'o' },
+      out: stringOption,
       workers: stringOption,
       members: stringOption,
       help: { ...booleanOption, short: 'h' },
     },
   });
   if (values.help) return { kind: 'help' };
-  const kind = parseKind(positionals);
+  const kind = parseChoice('command', positionals[0] ?? 'seeds', commandNames);
+  const [file, extra] = kind === 'run' ? positionals.slice(1) : ['', positionals[1]];
+  if (file === undefined) throw new Error('specify the script to run: corral-sim run FILE');
+  if (extra !== undefined) throw new Error(`unexpected argument "${extra}"`);
+  const shared = kind === 'search' || kind === 'run' ? sharedOptions[kind] : [];
   const { seed, seeds, minutes } = values;
   const unsupported = (
-    ['seeds', 'minutes', 'jobs', 'profile', 'settings', 'world', 'trace', 'shrink'] as const
-  ).find((name) => kind !== 'seeds' && values[name] !== undefined && values[name] !== false);
+    ['seeds', 'minutes', 'jobs', 'profile', 'settings', 'world', 'trace', 'shrink', 'out'] as const
+  ).find((name) => kind !== 'seeds' && !shared.includes(name) && Boolean(values[name]));
   if (unsupported !== undefined)
     throw new Error(`--${unsupported} cannot be used with the ${kind} command`);
   for (const name of ['workers', 'members'] as const) {
@@ -118,12 +140,15 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
     seeds === undefined
       ? [parseNumber('seed', seed) ?? defaultSeed, seed === undefined ? Infinity : undefined]
       : parseRange(seeds);
-  const timeLimit = parseNumber('minutes', minutes, 0.01);
-  if (kind === 'seeds' && seed === undefined && seeds === undefined && timeLimit === undefined) {
-    throw new Error('specify which seeds to run: --seed N, --seeds FROM..TO or --minutes M');
-  }
+  const hasSeeds = (seed ?? seeds) !== undefined;
+  const defaultMinutes = kind === 'search' ? 0.5 : 1;
+  const timeLimit =
+    parseNumber('minutes', minutes, 0.01) ?? (hasSeeds ? undefined : defaultMinutes);
   const command: Command = {
     kind,
+    file,
+    outDir: values.out,
+    searchesFirst: !hasSeeds && (values.profile ?? values.settings ?? values.world) === undefined,
     from,
     to: to ?? (timeLimit === undefined ? from : Infinity),
     minutes: timeLimit,
@@ -137,12 +162,6 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
     members: parseNumber('members', values.members, 1) ?? 3,
   };
   return { kind: 'command', command };
-}
-
-function parseKind([arg, extra]: readonly string[]): Command['kind'] {
-  if (extra !== undefined) throw new Error(`unexpected argument "${extra}"`);
-  if (arg === undefined) return 'seeds';
-  return parseChoice('command', arg, ['seeds', 'crash-points', 'corruption', 'scale'] as const);
 }
 
 function parseNumber(name: string, text: string | undefined, min = 0): number | undefined {

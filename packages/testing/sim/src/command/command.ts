@@ -1,6 +1,9 @@
 // Runs a corral-sim command. Results go to stdout, and progress goes to stderr.
+import { readFileSync } from 'node:fs';
 import type { Clock } from '@corral/kit';
+import { runScript } from '@corral/raft/scenario';
 import { Violation } from '@corral/raft/testing';
+import { formatSteps } from '@corral/raft/trace';
 import { faultKinds } from '../options/options.js';
 import { profile } from '../options/profiles.js';
 import { checkCorruption, checkCrashPoints } from '../runs/disk-checks.js';
@@ -10,7 +13,10 @@ import { simulatorInvariant, runSeed } from '../runs/run.js';
 import type { Failure } from '../runs/run.js';
 import { describeScale, measureScale } from '../runs/scale.js';
 import { shrink } from '../runs/shrink.js';
+import { explore } from '../search/explore.js';
+import { investigate } from '../search/investigate.js';
 import type { Command } from './args.js';
+import { explain } from './explain.js';
 
 type CommandContext = {
   readonly clock: Clock;
@@ -24,17 +30,68 @@ export const exitCode = { ok: 0, violation: 9, simulatorBug: 10 } as const;
 
 const failuresMax = 10;
 
-/** Returns the exit code. */
+/** Returns the exit code. Throws a `ScriptError` for a wrong script, and a system error for an unusable file. */
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
   if (command.kind === 'scale') return runScale(command, context);
+  if (command.kind === 'run') return runFile(command, context);
+  if (command.kind === 'search') return runSearch(command, context);
   if (command.kind !== 'seeds') return runDiskCheck(command, context);
-  if (command.trace) {
-    const change = profile(command.profile, command.settings);
-    await runSeed(command.from, { change, onStory: (line) => context.err(`${line}\n`) });
+  if (!command.searchesFirst) return runSimulation(command, context);
+  const half = { ...command, minutes: (command.minutes ?? 0) / 2 };
+  const code = runSearch(half, context);
+  return code === exitCode.ok ? runSimulation(half, context) : code;
+}
+
+function runFile(command: Command, context: CommandContext): number {
+  const { text, trace, skipped } = runScript(readFileSync(command.file, 'utf8'), command.file);
+  for (const line of skipped) context.err(`${line}\n`);
+  const { text: explanation, files } = explain(trace, command.outDir);
+  printResult(
+    { violation: trace.violation, output: text, ...files },
+    explanation,
+    command,
+    context,
+  );
+  return trace.violation === undefined ? exitCode.ok : exitCode.violation;
+}
+
+function runSearch(command: Command, context: CommandContext): number {
+  const { kind, from, to, minutes = Infinity } = command;
+  context.err(`searching the Raft core from seed ${from}\n`);
+  const deadline = context.clock.now() + minutes * 60_000;
+  let seed = from;
+  for (; seed <= to && context.clock.now() < deadline; seed += 1) {
+    if (explore(seed).violation === undefined) continue;
+    context.err(`seed ${seed} fails; looking for the shortest explanation\n`);
+    const { script, invariants } = investigate(seed);
+    const { trace } = runScript(script, `corral-sim search --seed ${seed}`);
+    const { text, files } = explain(trace, command.outDir, script);
+    const others = invariants.slice(1).map((name) => `also violated: "${name}"\n`);
+    const result = { from, seed, violation: trace.violation, invariants, ...files };
+    printResult(result, `${text}${others.join('')}reproduce: ${trace.source}\n`, command, context);
+    return exitCode.violation;
   }
+  const summary = `${seed - from} seeds of the search, no violations\n`;
+  if (kind === 'search') printResult({ from, seeds: seed - from }, summary, command, context);
+  else context.err(summary);
+  return exitCode.ok;
+}
+
+async function runSimulation(command: Command, context: CommandContext): Promise<number> {
+  const change = profile(command.profile, command.settings);
+  if (command.minutes !== undefined) context.err(`simulating from seed ${command.from}\n`);
+  const { recording } = command.trace ? await runSeed(command.from, { change, record: {} }) : {};
+  if (recording !== undefined) context.err(`${formatSteps(recording, Infinity).join('\n')}\n`);
   const total = await runAll(command, context);
-  printResult(total, formatReport(total, command), command, context);
   const [firstFailure] = total.failures;
+  // Recording is slow, so only the first failing seed runs again with it.
+  const record = { pinnedIndex: firstFailure?.index };
+  const trace = firstFailure && (await runSeed(firstFailure.seed, { change, record })).recording;
+  const source = formatReproduceCommand(firstFailure?.seed ?? 0, command);
+  const { text, files } = trace ? explain({ ...trace, source }, command.outDir) : {};
+  const failure = text === undefined ? '' : `${text}reproduce: ${source}\n`;
+  const summary = `${formatProgress(total)}\n${formatCounts(total)}`;
+  printResult({ from: command.from, ...total, ...files }, failure + summary, command, context);
   if (firstFailure === undefined) return exitCode.ok;
   if (command.shrink) await shrinkFailure(firstFailure, command, context);
   const isSimulatorBug = total.failures.every(({ invariant }) => invariant === simulatorInvariant);
@@ -102,7 +159,8 @@ async function runAll(command: Command, context: CommandContext): Promise<Report
     shouldContinue: () => context.clock.now() < deadline && total.failures.length < failuresMax,
     onReport(report) {
       total = addReports(total, report);
-      for (const failure of report.failures) context.err(formatFailure(failure, command));
+      for (const { seed, message } of report.failures)
+        context.err(`seed ${seed} violated ${message.split('\n')[0]}\n`);
       if (context.clock.now() - lastProgressAt < 5_000) return;
       lastProgressAt = context.clock.now();
       context.err(`${formatProgress(total)}\n`);
@@ -129,21 +187,13 @@ function formatReproduceCommand(seed: number, { profile: name, settings }: Comma
   const profileFlag = name === 'swarm' ? '' : ` --profile ${name}`;
   const settingsFlag =
     Object.keys(settings).length === 0 ? '' : ` --settings '${JSON.stringify(settings)}'`;
-  return `corral-sim --seed ${seed}${profileFlag}${settingsFlag} --trace`;
+  return `corral-sim --seed ${seed}${profileFlag}${settingsFlag}`;
 }
 
 function formatProgress({ seeds, virtualMs, cpuMs, failures }: Report): string {
   const rate = Math.round(virtualMs / Math.max(1, cpuMs));
   const failed = failures.length === 0 ? 'no violations' : `${failures.length} failed`;
   return `${seeds} seeds, ${Math.round(virtualMs / 1000)} simulated s (${rate} per CPU second), ${failed}`;
-}
-
-function formatReport(total: Report, command: Command): string {
-  const isSingleSeed = command.from === command.to;
-  const failures = isSingleSeed
-    ? total.failures.map((failure) => formatFailure(failure, command)).join('')
-    : '';
-  return `${failures}${formatProgress(total)}\n${formatCounts(total)}`;
 }
 
 /** Fault kinds that never occurred are listed with 0. */
@@ -153,15 +203,4 @@ function formatCounts({ counts }: Report): string {
   const faults = faultKinds.map((kind) => `fault ${kind}`);
   const eventNames = Object.keys(counts).filter((name) => !name.startsWith('fault '));
   return `faults: ${formatList(faults)}\nevents: ${formatList(eventNames.sort())}\n`;
-}
-
-function formatFailure(failure: Failure, command: Command): string {
-  return [
-    `seed ${failure.seed} violated an invariant after ${(failure.at / 1000).toFixed(3)} simulated seconds`,
-    `  ${failure.message.split('\n').slice(0, 12).join('\n  ')}`,
-    '  preceding events:',
-    ...failure.story.map((line) => `  ${line}`),
-    `  reproduce: ${formatReproduceCommand(failure.seed, command)}`,
-    '',
-  ].join('\n');
 }

@@ -96,7 +96,7 @@ export class Operator {
   #remove(machine: Machine, via: Machine): void {
     const id = machine.memberSpec?.id;
     if (id === undefined) return;
-    this.#sim.log(`request to ${via.host}: remove ${machine.host} (${id})`);
+    this.#sim.log(`request to ${via.host}: remove ${machine.host}`);
     this.#request(
       via,
       (backend) => backend.removeMember(id),

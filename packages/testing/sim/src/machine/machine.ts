@@ -26,6 +26,7 @@ import type {
 import { RaftNode } from '@corral/raft';
 import type { Message, NodeId, Ready } from '@corral/raft';
 import type { RaftChecker, CheckResults, MemberView } from '@corral/raft/testing';
+import type { TraceRecorder } from '@corral/raft/trace';
 import { SimDisk } from '../disk/disk.js';
 import { DurabilityTracker, checkRecoveredTail } from '../checkers/durability-tracker.js';
 import type { LogTail } from '../checkers/durability-tracker.js';
@@ -37,7 +38,6 @@ import type { SimOptions } from '../options/options.js';
 import type { EventLoop } from '../time/event-loop.js';
 import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
-import { ElectionLog } from './election-log.js';
 import { SimTransport } from './transport.js';
 
 /** How long a stopping member may take to finish its in-flight requests. */
@@ -53,6 +53,8 @@ export interface SimContext {
   readonly loop: EventLoop;
   readonly network: Network;
   readonly verdicts: CheckResults;
+  /** Set only when a run is repeated to explain it. */
+  readonly recorder: TraceRecorder | undefined;
   readonly machines: readonly Machine[];
   /** The leader with the highest term, or undefined if there is none. */
   readonly leader: Machine | undefined;
@@ -74,6 +76,8 @@ export interface MachineSupervisor extends SimContext {
   readonly checkers: { readonly raft: RaftChecker; readonly store: StoreChecker };
   /** The v3 workload, if it is enabled. */
   readonly v3: { readonly checker: V3Checker } | undefined;
+  /** The machine's name for each member ID that has been started. */
+  readonly hosts: Map<NodeId, string>;
   onStartFailed(machine: Machine, error: unknown): void;
   /** Called when the server reports a fatal error and exits. */
   onFatal(machine: Machine, error: unknown): void;
@@ -93,34 +97,34 @@ const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : 
 type RaftNodeObservers = {
   readonly checker: RaftChecker;
   readonly view: MemberView;
-  readonly log: (text: string) => void;
+  readonly recorder: TraceRecorder | undefined;
 };
 
-/** The real `RaftNode`, extended to log elections and pass every `Ready` to the invariant checker. */
+/** The real `RaftNode`, extended to record a trace and pass every `Ready` to the invariant checker. */
 class CheckedRaftNode extends RaftNode {
   readonly #checker: RaftChecker;
   readonly #view: MemberView;
-  readonly #electionLog: ElectionLog;
+  readonly #recorder: TraceRecorder | undefined;
 
   constructor(
-    { checker, view, log }: RaftNodeObservers,
+    { checker, view, recorder }: RaftNodeObservers,
     ...args: ConstructorParameters<typeof RaftNode>
   ) {
     super(...args);
     this.#checker = checker;
     this.#view = view;
-    this.#electionLog = new ElectionLog(view.id, log);
+    this.#recorder = recorder;
+    recorder?.observe(view.id, this, args[1].entries);
   }
 
   override step(message: Message): void {
-    if (message.kind === 'voteRequest') this.#electionLog.onVoteRequest(this, message);
+    this.#recorder?.received(message);
     super.step(message);
   }
 
   override ready(): Ready {
     const ready = super.ready();
-    for (const message of ready.messages) this.#electionLog.onSend(message);
-    for (const message of ready.messagesAfterSave) this.#electionLog.onSend(message);
+    this.#recorder?.readied(this.#view.id, this, ready);
     this.#checker.readied(this.#view, this, ready);
     return ready;
   }
@@ -221,7 +225,8 @@ export class Machine {
     this.#startCount += 1;
     this.disk.hadIoError = false;
     this.disk.ranOutOfSpace = false;
-    this.#sim.log(`${this.host} starts as ${spec.id}`);
+    this.#sim.hosts.set(spec.id, this.host);
+    this.#sim.log(`${this.host} starts`);
     const process = this.#sim.spawn(this.clockState);
     this.process = process;
     this.#run(process, spec).catch((error: unknown) => {
@@ -253,6 +258,7 @@ export class Machine {
     const { process } = this;
     if (process !== undefined) {
       process.kill();
+      this.#sim.recorder?.stopped(this.host);
       this.#sim.network.onProcessExit(process, mode === 'process');
       if (this.view !== undefined) this.#expectedTails = this.#durability.possibleTails();
     }
@@ -285,7 +291,7 @@ export class Machine {
   }
 
   async #run(process: SimProcess, spec: MemberSpec): Promise<void> {
-    const { options, checkers, verdicts } = this.#sim;
+    const { options, checkers, recorder } = this.#sim;
     const { recovered, storage } = await this.#openDisk(process, spec);
     const view = this.#checkRecovery(spec.id, recovered);
     const v3 = this.#prepareV3(process);
@@ -309,10 +315,7 @@ export class Machine {
         },
         raft: { ...options.raft, random: this.#prng.fork(`election ${this.#startCount}`) },
         makeCore: (...args) => {
-          this.core = new CheckedRaftNode(
-            { checker: checkers.raft, view, log: verdicts.tell },
-            ...args,
-          );
+          this.core = new CheckedRaftNode({ checker: checkers.raft, view, recorder }, ...args);
           return this.core;
         },
         tickMs: options.tickMs,
@@ -433,6 +436,7 @@ export class Machine {
         const isVote = message.kind === 'voteReply' && message.granted && !message.preVote;
         const invariant = 'a member that lost its data does not vote';
         verdicts.expect(!isVote || !this.lostData, invariant, () => self);
+        this.#sim.recorder?.sent(message);
         checkers.raft.sent(view, message);
       },
       onReceive: (from) => this.lastHeardAt.set(from, this.#sim.loop.now),

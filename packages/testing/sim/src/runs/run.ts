@@ -1,6 +1,7 @@
 // Runs one seed to completion. A failure reports the violated invariant and the events that
 // preceded it.
 import { Violation } from '@corral/raft/testing';
+import type { Trace } from '@corral/raft/trace';
 import type { SimOptions } from '../options/options.js';
 import { Simulation } from '../simulation/simulation.js';
 import type { SimulationOptions } from '../simulation/simulation.js';
@@ -10,6 +11,8 @@ export type Failure = {
   /** The name of the violated invariant. */
   readonly invariant: string;
   readonly message: string;
+  /** The index of the log entry that the violation is about, if there is one. */
+  readonly index: number | undefined;
   /** The time of the failure, in virtual milliseconds. */
   readonly at: number;
   /** The last lines of the event log. */
@@ -28,14 +31,11 @@ export type Outcome = {
   readonly faults: readonly string[];
   readonly options: SimOptions;
   readonly failure: Failure | undefined;
+  /** The events of the run, if `record` was set. */
+  readonly recording: Trace | undefined;
 };
 
-type RunOptions = {
-  /** Adjusts the settings that the seed has chosen. */
-  readonly change?: SimulationOptions['change'];
-  /** Called for each line of the event log. */
-  readonly onStory?: ((line: string) => void) | undefined;
-};
+type RunOptions = Pick<SimulationOptions, 'change' | 'record'>;
 
 const recentEventsMax = 40;
 /** The pseudo-invariant that a failure names when the simulator itself has a bug. */
@@ -45,12 +45,12 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
   const recentEvents: string[] = [];
   const onLog = (time: number, text: string): void => {
     const line = `${(time / 1000).toFixed(4).padStart(9)} s  ${text}`;
-    options.onStory?.(line);
     recentEvents.push(line);
     if (recentEvents.length > recentEventsMax) recentEvents.shift();
   };
-  const sim = new Simulation({ seed, change: options.change, onLog });
+  const sim = new Simulation({ ...options, seed, onLog });
   let failure: Failure | undefined;
+  let violation: Violation | undefined;
   // Treat an unhandled rejection as a violation, because it would terminate a real process.
   const onRejection = (error: unknown): void => {
     sim.verdicts.expect(false, 'no error is forgotten', () => String((error as Error).stack));
@@ -61,16 +61,28 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
     await new Promise((resolve) => setImmediate(resolve));
     if (sim.verdicts.first !== undefined) throw sim.verdicts.first;
   } catch (error) {
-    const [invariant, message] =
-      error instanceof Violation
-        ? [error.invariant, error.message]
-        : [simulatorInvariant, error instanceof Error ? String(error.stack) : String(error)];
-    failure = { seed, invariant, message, at: sim.loop.now, story: recentEvents };
+    const stack = error instanceof Error ? String(error.stack) : String(error);
+    const { invariant, detail, index } =
+      error instanceof Violation ? error : new Violation(simulatorInvariant, stack);
+    violation = new Violation(invariant, sim.nameNodes(detail), index);
+    const { message } = violation;
+    failure = { seed, invariant, message, index, at: sim.loop.now, story: recentEvents };
   } finally {
     process.off('unhandledRejection', onRejection);
   }
   const { trace, events, now: virtualMs } = sim.loop;
   const { counts } = sim.verdicts;
   const { injected: faults } = sim.nemesis;
-  return { seed, trace, events, virtualMs, counts, faults, options: sim.options, failure };
+  const recording = sim.recorder?.toTrace(`seed ${seed}`, violation);
+  return {
+    seed,
+    trace,
+    events,
+    virtualMs,
+    counts,
+    faults,
+    options: sim.options,
+    failure,
+    recording,
+  };
 }

@@ -7,6 +7,7 @@ import { errorMessage, seededPrng, systemErrorCode } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { DiskError, peerSilenceTimeoutMs } from '@corral/kv-raft/parts';
 import { RaftChecker, CheckResults, Violation } from '@corral/raft/testing';
+import { TraceRecorder } from '@corral/raft/trace';
 import { Clients } from '../clients/clients.js';
 import { LargeDirectoryClient } from '../clients/large-directory.js';
 import { TtlClient } from '../clients/ttl-client.js';
@@ -36,6 +37,8 @@ export type SimulationOptions = {
   readonly change?: ((base: SimOptions, prng: Prng) => SimOptions) | undefined;
   /** Called for each line of the event log. */
   readonly onLog?: ((time: number, text: string) => void) | undefined;
+  /** Records a trace, which keeps the entries at `pinnedIndex` in view. */
+  readonly record?: { readonly pinnedIndex?: number | undefined } | undefined;
   /** Called for each response that a member sends to a client on another machine. */
   readonly onResponse?: (time: number, response: ResponseRecord) => void;
 };
@@ -61,7 +64,11 @@ export class Simulation implements MachineSupervisor {
   readonly loop = new EventLoop();
   readonly prng: Prng;
   readonly options: SimOptions;
-  readonly verdicts = new CheckResults((text) => this.log(text));
+  readonly verdicts = new CheckResults((text) =>
+    this.#onLog?.(this.loop.now, this.nameNodes(text)),
+  );
+  readonly hosts = new Map<string, string>();
+  readonly recorder: TraceRecorder | undefined;
   readonly checkers: {
     readonly raft: RaftChecker;
     readonly store: StoreChecker;
@@ -83,7 +90,9 @@ export class Simulation implements MachineSupervisor {
   #lastId = 0;
   #clockOffsetMaxMs = 0;
 
-  constructor({ seed, change, onLog, onResponse }: SimulationOptions) {
+  constructor({ seed, change, onLog, record, onResponse }: SimulationOptions) {
+    const nameOf = (id: string): string => this.hosts.get(id) ?? id;
+    this.recorder = record && new TraceRecorder({ ...record, nameOf, now: () => this.loop.now });
     this.prng = seededPrng(seed);
     const seedOptions = drawOptions(this.prng.fork('options'));
     this.options = change?.(seedOptions, this.prng.fork('profile')) ?? seedOptions;
@@ -185,7 +194,13 @@ export class Simulation implements MachineSupervisor {
   }
 
   log(text: string): void {
-    this.#onLog?.(this.loop.now, text);
+    this.verdicts.tell(text);
+    this.recorder?.begin(undefined, this.nameNodes(text));
+  }
+
+  /** Replaces each member ID in `text` with the name of the member's machine. */
+  nameNodes(text: string): string {
+    return text.replace(/\w+/g, (word) => this.hosts.get(word) ?? word);
   }
 
   recordResponse(response: ResponseRecord): void {

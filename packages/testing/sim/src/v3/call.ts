@@ -24,6 +24,7 @@ export function callV3<Request extends object, Response extends object>(
     roundTrip<CallResult<Response>>(
       sim,
       machine,
+      () => `${url} ${body.slice(0, 100)}`,
       ({ app, process }, respond) => {
         if (app === undefined) return;
         request(

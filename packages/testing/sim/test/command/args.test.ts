@@ -10,6 +10,18 @@ describe('parseCommand', () => {
     expect(parse('--seed 7 --minutes 1')).toMatchObject({ from: 7, to: Infinity, minutes: 1 });
   });
 
+  it('searches first, unless the arguments select runs of the simulator', () => {
+    expect(parse('')).toMatchObject({ kind: 'seeds', searchesFirst: true, minutes: 1 });
+    expect(parse('--minutes 5 --jobs 2')).toMatchObject({ searchesFirst: true });
+    expect(parse('--seed 7')).toMatchObject({ searchesFirst: false, minutes: undefined });
+    expect(parse('--minutes 5 --profile v3')).toMatchObject({ searchesFirst: false });
+  });
+
+  it('accepts the `search` and `run` commands', () => {
+    expect(parse('search')).toMatchObject({ kind: 'search', from: 42, minutes: 0.5 });
+    expect(parse('run a.txt --out b')).toMatchObject({ kind: 'run', file: 'a.txt', outDir: 'b' });
+  });
+
   it('accepts the `crash-points` and `corruption` commands, and JSON settings', () => {
     expect(parse('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
     expect(parse('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
@@ -23,12 +35,17 @@ describe('parseCommand', () => {
   });
 
   it.each([
-    ['', 'specify which seeds to run: --seed N, --seeds FROM..TO or --minutes M'],
+    ['run', 'specify the script to run: corral-sim run FILE'],
+    ['run a.txt b.txt', 'unexpected argument "b.txt"'],
+    ['search --profile v3', '--profile cannot be used with the search command'],
     ['--seed x', '--seed must be an integer of at least 0, not "x"'],
     ['--seeds 9..1', '--seeds must be a range FROM..TO, such as 1..1000, not "9..1"'],
     ['--seed 1 --seeds 1..2', '--seed and --seeds cannot be used together'],
     ['--minutes soon', '--minutes must be a number of at least 0.01, not "soon"'],
-    ['chaos', 'unknown command "chaos". Choose one of: seeds, crash-points, corruption, scale'],
+    [
+      'chaos',
+      'unknown command "chaos". Choose one of: seeds, search, run, crash-points, corruption, scale',
+    ],
     ['--seed 1 --workers 5', '--workers can only be used with the scale command'],
     ['scale --members 0', '--members must be an integer of at least 1, not "0"'],
     ['scale --jobs 2', '--jobs cannot be used with the scale command'],

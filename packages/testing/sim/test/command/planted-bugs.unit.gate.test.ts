@@ -1,14 +1,21 @@
 // Tests that the checkers detect bugs. Each test plants a bug and expects the output to name the
 // violated invariant. The first test also shrinks the failing run and reruns the printed command.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { systemClock } from '@corral/kit';
 import { MvccStore } from '@corral/mvcc';
 import { RaftNode } from '@corral/raft';
 import type { Ready } from '@corral/raft';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { parseCommand } from '../../src/command/args.js';
 import type { Command } from '../../src/command/args.js';
 import { exitCode, runCommand } from '../../src/command/command.js';
 import { FileNode } from '../../src/disk/disk-tree.js';
+
+const outDir = mkdtempSync(join(tmpdir(), 'corral-sim-out-'));
+
+afterAll(() => rmSync(outDir, { recursive: true }));
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -20,14 +27,16 @@ it('detects a disk that loses synced writes, and shrinks the failing run', async
   const result = await run('--seed 5 --profile crash --shrink');
 
   expect(result.code).toBe(exitCode.violation);
-  expect(result.out).toMatch(/^seed 5 violated an invariant after [\d.]+ simulated seconds\n/);
-  expect(result.out).toContain('a member that nobody damaged starts: n');
-  expect(result.out).toContain('  reproduce: corral-sim --seed 5 --profile crash --trace\n');
+  expect(result.out).toMatch(/^violated "a member that nobody damaged starts"\.\n {2}n\d: /);
+  expect(result.out).toContain('\nreproduce: corral-sim --seed 5 --profile crash\n');
+  const page = readFileSync(join(outDir, 'trace.html'), 'utf8');
+  expect(page).toMatch(/receives from clients: client \d+ \w+ k\d/);
+  expect(page.match(/<label/g)?.length).toBeLessThan(120);
 
   const [, shrunkArgs = ''] = /^smallest: corral-sim (.*)$/m.exec(result.out) ?? [];
   const shrunkResult = await run(shrunkArgs);
 
-  expect(shrunkResult.out).toContain('a member that nobody damaged starts: n');
+  expect(shrunkResult.out).toMatch(/^violated "a member that nobody damaged starts"/);
   expect(countFaults(shrunkResult.out)).toBeLessThan(countFaults(result.out));
 });
 
@@ -40,7 +49,10 @@ it('detects a Raft core that sends messages before persisting its state', async 
 
   const { out } = await run('--seed 1 --profile calm');
 
-  expect(out).toContain('a promise is durable before it is spoken: a');
+  expect(out).toMatch(
+    /^violated "a promise is durable before it is spoken"\. .*\n {2}n\d announces/,
+  );
+  expect(out).not.toMatch(/\ba\d\b/);
 });
 
 it('detects a store that lists thousands of keys without yielding', async () => {
@@ -55,14 +67,14 @@ it('detects a store that lists thousands of keys without yielding', async () => 
   const { out } = await run('--seed 1 --profile load');
 
   expect(out).toMatch(
-    /turns of a member are short: n\d processed 15000 key versions in one event-loop tick; the limit is 12000/,
+    /turns of a member are short"\.\n {2}n\d processed 15000 key versions in one event-loop tick; the limit is 12000/,
   );
 });
 
 async function run(commandLine: string): Promise<{ out: string; code: number }> {
   const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).map((arg) => arg.replaceAll("'", ''));
   let out = '';
-  const code = await runCommand(parseOrThrow(args), {
+  const code = await runCommand(parseOrThrow([...args, '--out', outDir]), {
     clock: systemClock,
     out: (text) => (out += text),
     err: () => undefined,

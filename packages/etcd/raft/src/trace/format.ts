@@ -1,18 +1,22 @@
-// Formats scenario output. An entry is written as index/term, and a message as "from > to: body".
-import type { Entry, Message, Ready } from '../index.js';
+// Formats entries, messages and Readys for scenarios and traces. An entry is written as index/term.
+import type { Entry, Message, Ready, Status } from '../index.js';
 
-export function formatEntry({ index, term, kind, data, change }: Entry): string {
+export function formatEntries(entries: readonly Entry[]): string {
+  return entries.map(formatEntry).join(' ');
+}
+
+function formatEntry({ index, term, kind, data, change }: Entry): string {
   const position = `${index}/${term}`;
   if (change !== undefined) return `${position}(${change.kind} ${change.node})`;
   if (kind === 'empty') return `${position}()`;
   return data.length === 0 ? position : `${position}"${String.fromCharCode(...data)}"`;
 }
 
-export function formatMessage(message: Message): string {
-  return `${message.from} > ${message.to}: ${formatBody(message)}`;
-}
-
-function formatBody(message: Message): string {
+/** Formats a message without its sender and recipient. By default, the text holds no command's data. */
+export function formatMessage(
+  message: Message,
+  formatList: typeof formatEntries = formatPositions,
+): string {
   const { term } = message;
   switch (message.kind) {
     case 'voteRequest': {
@@ -24,8 +28,7 @@ function formatBody(message: Message): string {
       return `${message.preVote ? 'pre-vote' : 'vote'} ${message.granted ? 'yes' : 'no'} term ${term}`;
     case 'append': {
       const { prevIndex, prevTerm, entries, commit } = message;
-      const list = entries.map(formatEntry).join(' ');
-      return `append term ${term} after ${prevIndex}/${prevTerm} [${list}] commit ${commit}`;
+      return `append term ${term} after ${prevIndex}/${prevTerm} [${formatList(entries)}] commit ${commit}`;
     }
     case 'appendReply':
       return message.accepted
@@ -40,8 +43,18 @@ function formatBody(message: Message): string {
     case 'timeoutNow':
       return `timeout now term ${term}`;
     default:
-      return message satisfies never;
+      // An experiment may add a kind of message without changing this file.
+      return Object.entries(message)
+        .flatMap(([key, value]) =>
+          key === 'from' || key === 'to' ? [] : `${key} ${JSON.stringify(value)}`,
+        )
+        .join(' ');
   }
+}
+
+export function formatPositions(entries: readonly Pick<Entry, 'index' | 'term'>[]): string {
+  const items = entries.map(({ index, term }) => `${index}/${term}`);
+  return (items.length > 4 ? [items[0], '…', items.at(-1)] : items).join(' ');
 }
 
 function formatRound(round: number): string {
@@ -66,11 +79,24 @@ export function formatReady(ready: Ready): readonly string[] {
     const learnerText = learners.length === 0 ? '' : `, learners ${learners.join(' ')}`;
     saves.push(`snapshot ${index}/${term} of ${voters.join(' ')}${learnerText}`);
   }
-  if (entries.length > 0) saves.push(entries.map(formatEntry).join(' '));
+  if (entries.length > 0) saves.push(formatEntries(entries));
   if (saves.length > 0) lines.push(`${ready.mustSync ? 'saves' : 'notes'} ${saves.join(', ')}`);
-  if (committed.length > 0) lines.push(`applies ${committed.map(formatEntry).join(' ')}`);
+  if (committed.length > 0) lines.push(`applies ${formatEntries(committed)}`);
   for (const { id, index } of ready.reads) lines.push(`confirms read ${id} at ${index}`);
   for (const { id } of ready.failedReads) lines.push(`fails read ${id}`);
   if (wake !== undefined) lines.push(`requests a wake-up in ${wake.afterMs} ms`);
   return lines;
+}
+
+export function formatStatus(status: Status): readonly string[] {
+  const { id, role, term, leader = '-', commit, applied, voters, learners, progress } = status;
+  const members = [...voters, ...(learners.length === 0 ? [] : ['learners', ...learners])].join(
+    ' ',
+  );
+  return [
+    `${id} ${role} term ${term} leader ${leader} commit ${commit} applied ${applied} voters ${members}`,
+    ...[...progress].map(([peer, { state, match, next, inflight }]) => {
+      return `  ${peer} ${state} match ${match} next ${next} inflight ${inflight}`;
+    }),
+  ];
 }

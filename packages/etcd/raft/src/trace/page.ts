@@ -1,0 +1,128 @@
+// Renders a trace as one self-contained HTML page: a diagram of the messages, and the members' logs
+// at the selected step. Radio buttons select the step, so the page needs no script.
+import { listSteps } from './steps.js';
+import type { Step } from './steps.js';
+import type { MemberState, Trace, TraceViolation } from './trace.js';
+
+const [laneWidth, rowHeight, logColumnsMax] = [52, 26, 10];
+
+const style = `
+body { margin: 16px 20px; font: 14px/1.4 system-ui, sans-serif; color: #1c2430; background: #fff }
+h1 { margin: 0; font-size: 20px } h2 { margin: 0 0 8px; font-size: 15px } p { margin: 4px 0 }
+small, th, time { color: #566173; font-weight: 400 } .bad { color: #b3141c } .detail { white-space: pre-wrap }
+main { display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 20px; margin-top: 12px; align-items: start }
+#steps { position: relative } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
+label { display: block; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; text-overflow: ellipsis; cursor: pointer }
+label small { display: inline-block; width: 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
+input { position: absolute; opacity: 0 } mark { padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
+line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none }
+.lane.leader { stroke: #e59a00; stroke-width: 7 } .lane.candidate, .lane.preCandidate { stroke: #6c9be8; stroke-width: 4 }
+aside { position: sticky; top: 12px; width: min-content; min-width: 380px; padding: 12px; border: 1px solid #c5ccd8; border-radius: 6px }
+section { display: none } table { border-spacing: 3px; margin-bottom: 8px } td, th { padding: 2px 4px; text-align: center }
+.entry { min-width: 18px; border: 2px dashed #7b8698 } .committed { border: 2px solid #1c2430; font-weight: 700 }
+.marked { outline: 2px solid #b3141c } .entry small { display: block; white-space: nowrap }`;
+
+const legend = `<p><small>A box is a log entry, and shows its term. A solid box is committed.
+In the steps, 2/3 is the entry at index 2 from term 3.
+"vote?" is RequestVote, and "append" and "heartbeat" are AppendEntries.
+A member's line is orange while it leads, and blue while it campaigns.
+Only messages that arrived have an arrow. Click a step, and then use the arrow keys.</small></p>`;
+
+export function renderTracePage(trace: Trace): string {
+  const { source, violation } = trace;
+  const steps = listSteps(trace);
+  const names = steps.flatMap(({ event, states }) => [event.node ?? [], [...states.keys()]].flat());
+  const nodes = [...new Set(names)].sort();
+  const title = escape(violation === undefined ? 'Raft trace' : `Violated: ${violation.invariant}`);
+  const rules = steps.map((_, i) => `main:has(#s${i}:checked) #p${i} { display: block }`);
+  const rows = steps.map(({ event, text, effects, commitsIndex }, i) => {
+    const isLast = i === steps.length - 1;
+    const markers = [
+      commitsIndex && `entry ${violation?.index} is committed`,
+      isLast && violation !== undefined && 'violation',
+    ];
+    const marks = markers.map((marker) => (marker === false ? '' : `<mark>${marker}</mark> `));
+    return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${isLast ? ' checked' : ''}><small>${i + 1}</small>
+${marks.join('')}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
+  });
+  const panels = steps.map((step, i) => renderPanel(step, i, violation));
+  return `<!doctype html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=1100"><title>${title}</title>
+<style>${style}\n${rules.join('\n')}</style>
+<h1${violation === undefined ? '' : ' class="bad"'}>${title}</h1>
+<p>${escape(violation?.guarantee ?? '')}</p><p class="detail"><b>${escape(violation?.detail ?? '')}</b></p>
+<p><small>${escape(source)}</small></p>
+<main><div id="steps">${renderDiagram(steps, nodes)}<div style="height: ${rowHeight}px"></div>${rows.join('\n')}</div>
+<aside>${panels.join('\n')}${legend}</aside></main></html>\n`;
+}
+
+function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string {
+  const x = (node = ''): number => (nodes.indexOf(node) + 0.5) * laneWidth;
+  const y = (row: number): number => (row + 1.5) * rowHeight;
+  const heads = nodes.map((node) => `<text x="${x(node)}" y="16">${escape(node)}</text>`);
+  const lanes = steps.flatMap(({ states }, row) =>
+    nodes.map((node) => {
+      const role = escape(states.get(node)?.role ?? '');
+      return `<line class="lane ${role}" x1="${x(node)}" x2="${x(node)}" y1="${y(row)}" y2="${y(row + 1)}"/>`;
+    }),
+  );
+  const events = steps.map(({ event: { node }, sender }, row) => {
+    const dot = node === undefined ? '' : `<circle cx="${x(node)}" cy="${y(row)}" r="2.5"/>`;
+    const sentRow = steps.findIndex(({ event }) => event === sender);
+    if (sentRow < 0) return dot;
+    return `${dot}<line x1="${x(sender?.node)}" y1="${y(sentRow)}" x2="${x(node)}" y2="${y(row)}" marker-end="url(#tip)"/>`;
+  });
+  const tip =
+    '<marker id="tip" markerWidth="9" markerHeight="8" refX="12" refY="4" orient="auto"><path d="M0 0 9 4 0 8z" fill="#34435a"/></marker>';
+  return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length - 0.5)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
+}
+
+function renderPanel(
+  { event, text, effects, states }: Step,
+  row: number,
+  violation?: TraceViolation,
+): string {
+  const allIndexes = [...states.values()].flatMap(({ log }) => log.map(({ index }) => index));
+  const indexes = [...new Set(allIndexes)]
+    .sort((a, b) => a - b)
+    .filter((index, i, { length }) => i >= length - logColumnsMax || index === violation?.index);
+  const members = [...states].map(([node, state]) => {
+    const { role, term, vote = '–', commit, stableIndex } = state;
+    const fields = [node, role, term, vote, commit, stableIndex].map(
+      (field) => `<td>${escape(field)}</td>`,
+    );
+    const entries = indexes.map((index) => renderEntry(state, index, index === violation?.index));
+    return `<tr>${fields.join('')}${entries.join('')}</tr>`;
+  });
+  const headings = ['', 'role', 'term', 'vote', 'commit', 'saved', ...indexes].map(
+    (heading) => `<th>${escape(heading)}</th>`,
+  );
+  const time =
+    event.atMs === undefined ? '' : ` <time>at ${(event.atMs / 1000).toFixed(4)} s</time>`;
+  const lines = [
+    `${event.node ?? ''} ${text}`,
+    effects,
+    ...event.sent.map((message) => `to ${message.peer}: ${message.text}`),
+  ];
+  return `<section id="p${row}"><h2>The logs after step ${row + 1}${time}</h2>
+<table><tr>${headings.join('')}</tr>${members.join('')}</table>${lines.map((line) => `<p>${escape(line)}</p>`).join('')}</section>`;
+}
+
+function renderEntry(
+  { log, commit, firstIndex }: MemberState,
+  index: number,
+  isMarked: boolean,
+): string {
+  const entry = log.find((candidate) => candidate.index === index);
+  const mark = isMarked ? ' marked' : '';
+  if (entry === undefined) {
+    const text = index < firstIndex ? 'snap' : index < (log.at(-1)?.index ?? 0) ? '…' : '';
+    return `<td class="${mark}"><small>${text}</small></td>`;
+  }
+  const color = `background: hsl(${(entry.term * 67) % 360} 70% 85%)`;
+  return `<td class="entry${index <= commit ? ' committed' : ''}${mark}" style="${color}">${escape(entry.term)}<small>${escape(entry.change ?? '')}</small></td>`;
+}
+
+function escape(value: string | number): string {
+  return String(value).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+}

@@ -1,0 +1,117 @@
+// Records the events of a trace. The host of the members calls it with their inputs and Readys.
+import type { Entry, Message } from '../messages.js';
+import type { RaftNode } from '../node.js';
+import type { Ready } from '../ready.js';
+import { guarantees } from '../testing/guarantees.js';
+import { formatMessage } from './format.js';
+import type {
+  MemberState,
+  Trace,
+  TraceEntry,
+  TraceEvent,
+  TraceMessage,
+  TraceViolation,
+} from './trace.js';
+
+type RecorderOptions = {
+  readonly now?: () => number;
+  /** Returns the node name for a member's ID. By default, the ID is the name. */
+  readonly nameOf?: (id: string) => string;
+  /** A log index whose entries stay in the recorded states, however long the logs grow. */
+  readonly pinnedIndex?: number | undefined;
+};
+
+const logTailMax = 12;
+
+export class TraceRecorder {
+  readonly #events: TraceEvent[] = [];
+  readonly #options: RecorderOptions;
+  readonly #states = new Map<string, MemberState>();
+
+  constructor(options: RecorderOptions = {}) {
+    this.#options = options;
+  }
+
+  /** Starts an event. Its cause is either a description or a received message. */
+  begin(id: string | undefined, cause?: string | TraceMessage): TraceEvent {
+    const event: TraceEvent = {
+      node: id === undefined ? undefined : this.#name(id),
+      atMs: this.#options.now?.(),
+      received: typeof cause === 'object' ? { ...cause, peer: this.#name(cause.peer) } : undefined,
+      notes: typeof cause === 'string' ? [cause] : [],
+      sent: [],
+    };
+    this.#events.push(event);
+    return event;
+  }
+
+  stopped(id: string): void {
+    const state = this.#states.get(this.#name(id));
+    this.#states.delete(this.#name(id));
+    if (state !== undefined) this.#current(id).state = { ...state, role: 'down' };
+  }
+
+  received(message: Message): void {
+    this.begin(message.to, { peer: message.from, text: formatMessage(message) });
+  }
+
+  sent(message: Message): void {
+    this.send(message.from, message.to, formatMessage(message));
+  }
+
+  /** Records a message to or from a client. Returns a function that records its arrival. */
+  send(from: string, to: string, text: string): () => void {
+    this.#current(from).sent.push({ peer: this.#name(to), text });
+    return () => this.begin(to, { peer: from, text });
+  }
+
+  readied(id: string, core: RaftNode, { entries, snapshot, reads }: Ready): void {
+    const { notes } = this.#current(id);
+    if (snapshot !== undefined) notes.push(`installs snapshot ${snapshot.index}/${snapshot.term}`);
+    for (const { index } of reads) notes.push(`serves a read at index ${index}`);
+    this.observe(id, core, entries);
+  }
+
+  /** Records a member's state. `entries` are those that it has appended since the last call. */
+  observe(id: string, core: RaftNode, entries: readonly Entry[] = []): void {
+    const { role, term, vote, commit, firstIndex, lastIndex, stableIndex } = core.status();
+    const end = entries[0]?.index ?? lastIndex + 1;
+    const kept = this.#states.get(this.#name(id))?.log.filter(({ index }) => index < end) ?? [];
+    const log = [...kept, ...entries.map((entry) => this.#toTraceEntry(entry))].filter(
+      ({ index }) =>
+        index >= firstIndex &&
+        (index > lastIndex - logTailMax || index === this.#options.pinnedIndex),
+    );
+    const voteName = vote === undefined ? undefined : this.#name(vote);
+    const state = { role, term, vote: voteName, commit, firstIndex, stableIndex, log };
+    this.#states.set(this.#name(id), state);
+    this.#current(id).state = state;
+  }
+
+  toTrace(source: string, violation?: TraceViolation): Trace {
+    if (violation === undefined) return { source, events: [...this.#events] };
+    const { invariant, detail, index } = violation;
+    const guarantee = guarantees[invariant];
+    return {
+      source,
+      events: [...this.#events],
+      violation: { invariant, guarantee, detail, index },
+    };
+  }
+
+  /** Returns the event to which a member's effects belong: the latest one if it is the member's, or else a new one. */
+  #current(id: string): TraceEvent {
+    const last = this.#events.at(-1);
+    const isCurrent = last?.node === this.#name(id) && last.atMs === this.#options.now?.();
+    return isCurrent ? last : this.begin(id);
+  }
+
+  #toTraceEntry({ index, term, change }: Entry): TraceEntry {
+    if (change === undefined) return { index, term };
+    return { index, term, change: `${change.kind} ${this.#name(change.node)}` };
+  }
+
+  #name(id: string): string {
+    return this.#options.nameOf?.(id) ?? id;
+  }
+}

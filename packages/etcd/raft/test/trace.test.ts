@@ -1,0 +1,79 @@
+// Tests how a trace is recorded, cut and rendered.
+import { expect, it } from 'vitest';
+import type { Message } from '../src/index.js';
+import { runScript } from '../src/scenario/index.js';
+import { formatMessage } from '../src/trace/format.js';
+import { formatSteps, renderTracePage } from '../src/trace/index.js';
+import type { Trace } from '../src/trace/index.js';
+
+const record = (...lines: string[]): Trace => runScript(lines.join('\n'), 'a.txt').trace;
+const election = [
+  'cluster n1= n2=1 set.preVote=off',
+  'campaign n2',
+  'deliver n2 n1',
+  'deliver n1 n2',
+];
+
+it('lists each step with its effects, and then the logs', () => {
+  expect(formatSteps(record(...election, 'deliver n2 n1', 'crash n1'))).toEqual([
+    '  1  n2  times out => candidate in term 2',
+    '  2  n1  receives from n2: vote? term 2 last 2/1 => follower in term 2, votes for n2',
+    '  3  n2  receives from n1: vote yes term 2 => leader in term 2, appends 3/2',
+    '  4  n1  receives from n2: append term 2 after 2/1 [3/2] commit 1',
+    '  5  n1  crashes => is down',
+    '',
+    'n1  down          term 2  commit 1  log',
+    'n2  leader        term 2  commit 1  log 2/1 3/2',
+  ]);
+});
+
+it('shows the entries that a new leader replaces', () => {
+  const trace = record('cluster n1=1,1 n2=2 set.preVote=off', 'campaign n2', 'run');
+
+  expect(formatSteps(trace).join('\n')).toContain('=> deletes 2/1 3/1, appends 2/2 3/3');
+});
+
+it('holds no values, and renders the same after a round trip through JSON', () => {
+  const trace = record(...election, 'propose n2 secret', 'run');
+  const json = JSON.stringify(trace);
+
+  expect(json).not.toContain('secret');
+  expect(renderTracePage(JSON.parse(json) as Trace)).toBe(renderTracePage(trace));
+});
+
+it('cuts a long trace, but keeps the election and the last step', () => {
+  const idleTime = Array.from({ length: 100 }, () => ['tick n2', 'run']).flat();
+
+  const lines = formatSteps(record(...election, 'run', ...idleTime, 'crash n1'));
+
+  expect(lines.length).toBeLessThan(40);
+  expect(lines.join('\n')).toMatch(/=> leader in term 2[^]*crashes/);
+});
+
+it('draws an arrow for each delivered message, and selects the last step', () => {
+  const page = renderTracePage(record(...election));
+
+  expect(page.match(/marker-end/g)).toHaveLength(2);
+  expect(page.match(/id="s\d+" checked/g)).toEqual(['id="s2" checked']);
+});
+
+it('escapes the text of scripts and violations', () => {
+  const { events } = record(
+    'cluster <img>=',
+    'campaign <img>',
+    'change <img> add <img>x',
+    'change <img> addLearner <img>y',
+  );
+  const violation = { invariant: '<img>', guarantee: '<img>', detail: '<img>' };
+
+  const page = renderTracePage({ source: '<img>', events, violation });
+
+  expect(page).toContain('&#60;img&#62;');
+  expect(page).not.toContain('<img');
+});
+
+it('formats a kind of message that it does not know', () => {
+  const message = { kind: 'gossip', from: 'n1', to: 'n2', term: 3, known: [4] };
+
+  expect(formatMessage(message as unknown as Message)).toBe('kind "gossip" term 3 known [4]');
+});
