@@ -12,6 +12,7 @@ import { listPackageDirs, root } from '../build/package-dirs.js';
  * @property {RegExp} pattern matches the path below `packages/`
  * @property {readonly string[]} [tests] the tests of other packages that run this code, below `packages/`
  * @property {Readonly<Record<string, number>>} [seeds] the number of the simulator's seeds, by profile
+ * @property {boolean} [needsSearch] whether the search of the Raft core runs
  * @property {boolean} [needsCheck]
  * @property {readonly string[]} [failover] files in e2e/tests/failover
  *
@@ -20,6 +21,8 @@ import { listPackageDirs, root } from '../build/package-dirs.js';
  * @property {readonly string[]} tests files of the gate or the slow tier, relative to the repository
  * @property {readonly string[]} [checkedOn] the runtimes on which the check does execute this code. On the others, no `Rule` applies to it.
  */
+
+const simulator = 'packages/testing/sim/bin/corral-sim.js';
 
 /**
  * The seeds start at 1, so a busy machine tests as much as an idle one. In the README of corral-mutants, few
@@ -33,6 +36,7 @@ export const rules = [
     pattern: /^(kv-raft|proxy|kit|etcd\/[^/]+|harness\/(check|cluster|history-checker))\//,
     needsCheck: true,
   },
+  { pattern: /^(etcd\/raft|testing\/sim)\//, needsSearch: true },
   {
     pattern: /^etcd\/raft\//,
     tests: ['kv-raft/test/member/'],
@@ -200,10 +204,11 @@ export function makePlan(paths, { seed, runtime, jobs }) {
   };
   addTests('unit tests', 'unit', ownTests);
   addTests('unit tests of dependents', 'unit', dependentTests);
+  if (matches.some((rule) => rule.needsSearch === true))
+    steps.push({ name: 'Raft search', args: [simulator, 'search', '--seeds', '1..10000'] });
   for (const [profile, count] of seedCounts) {
     const options = ['--profile', profile, '--seeds', `1..${count}`, '--jobs', String(jobs)];
-    const args = ['packages/testing/sim/bin/corral-sim.js', ...options];
-    steps.push({ name: `simulator (${profile})`, args });
+    steps.push({ name: `simulator (${profile})`, args: [simulator, ...options] });
   }
   // The check would otherwise boot the image of an earlier build.
   if (needsCheck && runtime !== 'process')

@@ -17,6 +17,7 @@ it('builds first, and then runs the cheapest steps first', () => {
     'build',
     'unit tests',
     'unit tests of dependents',
+    'Raft search',
     'simulator (swarm)',
     'simulator (v3)',
     'check',
