@@ -39,7 +39,7 @@ export class Scenario {
     const fields = { kind: 'command', data: new Uint8Array(0), change: undefined } as const;
     const toEntry = (term: Term, i: number): Entry => ({ index: i + 2, term, ...fields });
     const entryLists = [...logs.values()].map((log) => log.map(toEntry));
-    this.#checker.bootedFromSnapshot(snapshot, entryLists);
+    this.#checker.bootedFromSnapshot(snapshot.voters, entryLists);
     for (const [id, log] of logs) {
       const hardState = { term: log.at(-1) ?? 1, vote: undefined, commit: 1 };
       this.add(id, { hardState, snapshot, entries: log.map(toEntry) });

@@ -1,7 +1,7 @@
 // Derives the membership from log entries alone, independently of the Raft cores. It is used to
 // check that each core reports the same voters, and that committed entries are durable on a
 // majority of them.
-import type { Entry, MembershipChange, NodeId, SnapshotMeta } from '../messages.js';
+import type { Entry, MembershipChange, NodeId } from '../messages.js';
 
 type Members = { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] };
 
@@ -19,9 +19,9 @@ export class MembershipTracker {
     { from: 0, voters: [], learners: [] },
   ];
 
-  /** Records the membership of a snapshot from which the cluster boots. */
-  recordSnapshot({ index, voters, learners = [] }: SnapshotMeta): void {
-    this.#committed.push({ from: index, voters, learners });
+  /** Records the voters of a snapshot from which the cluster boots. */
+  recordVoters(index: number, voters: readonly NodeId[]): void {
+    this.#committed.push({ from: index, voters, learners: [] });
   }
 
   recordPrefix(prefix: Prefix, { term, change }: Entry): void {

@@ -1,15 +1,7 @@
 // Checks Raft's safety invariants (figure 3 of the paper) after each step, at a cost proportional
 // to what the step changed. Log prefixes are identified by hash, so one comparison covers all
 // earlier entries.
-import type {
-  AppendReply,
-  Entry,
-  HardState,
-  Message,
-  NodeId,
-  Recovered,
-  SnapshotMeta,
-} from '../messages.js';
+import type { AppendReply, Entry, HardState, Message, NodeId, Recovered } from '../messages.js';
 import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { extendLogHash } from './hash.js';
@@ -93,9 +85,9 @@ export class RaftChecker {
   }
 
   /** Records a snapshot at index 1 from which the cluster boots, and each member's uncommitted entries after it. */
-  bootedFromSnapshot(snapshot: SnapshotMeta, logs: readonly (readonly Entry[])[]): void {
-    this.committed.push({ chain: 0, term: snapshot.term });
-    this.members.recordSnapshot(snapshot);
+  bootedFromSnapshot(voters: readonly NodeId[], logs: readonly (readonly Entry[])[]): void {
+    this.committed.push({ chain: 0, term: 1 });
+    this.members.recordVoters(1, voters);
     for (const entries of logs) {
       let chain = 0;
       for (const entry of entries) {
@@ -155,20 +147,14 @@ export class RaftChecker {
     const { id } = view;
     const { term, commit, role } = core;
     if (term !== view.term) {
-      this.#expect(
-        term > view.term,
-        'terms only grow',
-        () => `${id} goes back from term ${view.term} to ${term}`,
-      );
+      const describe = (): string => `${id} goes back from term ${view.term} to ${term}`;
+      this.#expect(term > view.term, 'terms only grow', describe);
       if (role === 'candidate' && this.#preVote) this.#checkCandidate(id, core);
       view.term = term;
     }
     if (commit < view.commit) {
-      this.#expect(
-        false,
-        'the commit index only grows',
-        () => `${id} lowers its commit index from ${view.commit} to ${commit}`,
-      );
+      const describe = (): string => `${id} lowers its commit index ${view.commit} to ${commit}`;
+      this.#expect(false, 'the commit index only grows', describe);
     }
     const leaderTerm = role === 'leader' ? term : undefined;
     if (leaderTerm === view.leads) return;
@@ -195,13 +181,9 @@ export class RaftChecker {
     if (ready.snapshot !== undefined) this.#checkSnapshot(view, ready.snapshot.index);
     for (const entry of ready.entries) this.#checkAppended(view, core, entry);
     if (view.crowned !== undefined) this.#checkCompleteness(view, view.crowned);
-    this.#expect(
-      core.lastIndex === view.lastIndex,
-      'entries are removed only on a conflict',
-      () =>
-        `the log of ${view.id} ends at ${core.lastIndex}, but it has saved up to ${view.lastIndex}`,
-      view.lastIndex,
-    );
+    const describeCut = (): string => `${view.id} cuts its log after entry ${core.lastIndex}`;
+    const isWhole = core.lastIndex >= view.lastIndex;
+    this.#expect(isWhole, 'entries are removed only on a conflict', describeCut, view.lastIndex);
     if (core.commit > view.commit) this.#checkCommit(view, core);
     if (!view.isMembershipChecked) this.#checkMembership(view, core);
     const pending = view.changes.length;
@@ -232,11 +214,8 @@ export class RaftChecker {
     } else if (message.kind === 'voteRequest' && !message.preVote) {
       this.#checkVote(view, term, id);
     } else if (message.kind === 'append') {
-      this.#expect(
-        hardState.term >= term,
-        invariant,
-        () => `${id} leads in term ${term} before it has saved that term`,
-      );
+      const describe = (): string => `${id} leads in term ${term} before it has saved that term`;
+      this.#expect(hardState.term >= term, invariant, describe);
     } else if (message.kind === 'appendReply' && message.accepted) {
       // If the member is already in a newer term, the acknowledged entry may have been overwritten,
       // so do not check it.
@@ -264,11 +243,8 @@ export class RaftChecker {
     // A second vote can overwrite the first on disk before the first is sent, so consult the disk too.
     const otherVote = this.#votes.get(key) ?? savedVote ?? candidate;
     this.#votes.set(key, candidate);
-    this.#expect(
-      otherVote === candidate,
-      'one vote a term',
-      () => `${id} votes for both ${otherVote} and ${candidate} in term ${term}`,
-    );
+    const describe = (): string => `${id} votes for ${otherVote} and ${candidate} in term ${term}`;
+    this.#expect(otherVote === candidate, 'one vote a term', describe);
     this.#expect(
       hardState.term > term || savedVote !== undefined,
       'a promise is durable before it is spoken',
@@ -280,12 +256,10 @@ export class RaftChecker {
     const votes = [...voters].filter(
       (voter) => voter === id || this.#votes.get(`${voter} ${term}`) === id,
     );
-    this.#expect(
-      voters.has(id) && votes.length > voters.size / 2,
-      'a majority elects the leader',
-      () =>
-        `${id} leads in term ${term} with the votes of ${votes.join(' ')}; the voters are ${[...voters].join(' ')}`,
-    );
+    const isElected = voters.has(id) && votes.length > voters.size / 2;
+    const describe = (): string =>
+      `${id} leads in term ${term} with the votes of ${votes.join(' ')}; the voters are ${[...voters].join(' ')}`;
+    this.#expect(isElected, 'a majority elects the leader', describe);
   }
 
   /**
@@ -300,15 +274,9 @@ export class RaftChecker {
     const followerHash = view.chain[index] ?? committed;
     const matches = index <= log.lastIndex && followerHash === (log.chain[index] ?? committed);
     const invariant = 'an acknowledgement is true';
-    this.#expect(
-      matches,
-      invariant,
-      () => {
-        const leader = this.#leaders.get(term);
-        return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} differs`;
-      },
-      index,
-    );
+    const describe = (): string =>
+      `${view.id} acknowledges ${index} to ${this.#leaders.get(term)}, whose log of term ${term} differs`;
+    this.#expect(matches, invariant, describe, index);
   }
 
   #expect(condition: boolean, invariant: string, message: () => string, index?: number): void {
@@ -380,20 +348,10 @@ export class RaftChecker {
     if (index <= view.lastIndex) {
       this.#results.count('overwritten entries');
       const isUncommitted = index > view.commit;
-      this.#expect(
-        isUncommitted,
-        'committed entries stay',
-        () => `${id} overwrites ${index}`,
-        index,
-      );
+      const describe = (): string => `${id} overwrites entry ${index} in term ${core.term}`;
+      this.#expect(isUncommitted, 'committed entries stay', describe, index);
       const isLeader = view.leads !== undefined && view.crowned === undefined;
-      const invariant = 'leader append-only';
-      this.#expect(
-        !isLeader,
-        invariant,
-        () => `${id} overwrites ${index} in term ${core.term}`,
-        index,
-      );
+      this.#expect(!isLeader, 'leader append-only', describe, index);
       view.changes = view.changes.filter((change) => change < index);
     }
     const previousHash = index === 1 ? 0 : chain[index - 1];
@@ -432,12 +390,9 @@ export class RaftChecker {
     const isComplete =
       view.lastIndex >= index &&
       (leaderHash === undefined || leaderHash === this.committed[index]?.chain);
-    this.#expect(
-      isComplete,
-      'leader completeness',
-      () => `${view.id} leads in term ${election.term} without ${this.#describeCommitted(index)}`,
-      index,
-    );
+    const describe = (): string =>
+      `${view.id} leads in term ${election.term} without ${this.#describeCommitted(index)}`;
+    this.#expect(isComplete, 'leader completeness', describe, index);
   }
 
   #describeCommitted(index: number): string {
@@ -500,15 +455,10 @@ export class RaftChecker {
       (voters) => voters.filter(hasEntry).length > voters.length / 2,
     );
     const invariant = 'more than half of the voters have what is committed';
-    this.#expect(
-      hasQuorum,
-      invariant,
-      () => {
-        const voters = voterSets.at(-1) ?? [];
-        return `${id} commits ${index}; voters: ${voters.join(' ')}; voters with the entry: ${voters.filter(hasEntry).join(' ')}`;
-      },
-      index,
-    );
+    const voters = voterSets.at(-1) ?? [];
+    const describe = (): string =>
+      `${id} commits ${index}; voters: ${voters.join(' ')}; voters with the entry: ${voters.filter(hasEntry).join(' ')}`;
+    this.#expect(hasQuorum, invariant, describe, index);
   }
 }
 

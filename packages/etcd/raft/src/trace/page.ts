@@ -2,9 +2,9 @@
 // at the selected step. Radio buttons select the step, so the page needs no script.
 import { listSteps } from './steps.js';
 import type { Step } from './steps.js';
-import type { MemberState, Trace, TraceViolation } from './trace.js';
+import type { MemberState, Trace } from './trace.js';
 
-const [laneWidth, rowHeight, logColumnsMax] = [52, 26, 10];
+const [laneWidth, rowHeight, logColumnsMax] = [52, 26, 12];
 
 const style = `
 body { margin: 16px 20px; font: 14px/1.4 system-ui, sans-serif; color: #1c2430; background: #fff }
@@ -37,15 +37,12 @@ export function renderTracePage(trace: Trace): string {
   const rules = steps.map((_, i) => `main:has(#s${i}:checked) #p${i} { display: block }`);
   const rows = steps.map(({ event, text, effects, commitsIndex }, i) => {
     const isLast = i === steps.length - 1;
-    const markers = [
-      commitsIndex && `entry ${violation?.index} is committed`,
-      isLast && violation !== undefined && 'violation',
-    ];
-    const marks = markers.map((marker) => (marker === false ? '' : `<mark>${marker}</mark> `));
+    const commitMark = commitsIndex ? `<mark>entry ${violation?.index} is committed</mark> ` : '';
+    const violationMark = isLast && violation !== undefined ? '<mark>violation</mark> ' : '';
     return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${isLast ? ' checked' : ''}><small>${i + 1}</small>
-${marks.join('')}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
+${commitMark}${violationMark}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
   });
-  const panels = steps.map((step, i) => renderPanel(step, i, violation));
+  const panels = steps.map((step, i) => renderPanel(step, i, violation?.index));
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=1100"><title>${title}</title>
 <style>${style}\n${rules.join('\n')}</style>
@@ -77,21 +74,19 @@ function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string
   return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length - 0.5)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
 }
 
-function renderPanel(
-  { event, text, effects, states }: Step,
-  row: number,
-  violation?: TraceViolation,
-): string {
-  const allIndexes = [...states.values()].flatMap(({ log }) => log.map(({ index }) => index));
-  const indexes = [...new Set(allIndexes)]
-    .sort((a, b) => a - b)
-    .filter((index, i, { length }) => i >= length - logColumnsMax || index === violation?.index);
+function renderPanel({ event, text, effects, states }: Step, row: number, marked?: number): string {
+  const logs = [...states.values()].map(({ log }) => log.map(({ index }) => index));
+  const tailLength = new Set(logs.flat()).size > logColumnsMax ? 3 : logColumnsMax;
+  const shown = logs.flatMap((log) =>
+    log.filter((index, i) => i >= log.length - tailLength || index === marked),
+  );
+  const indexes = [...new Set(shown)].sort((a, b) => a - b);
   const members = [...states].map(([node, state]) => {
     const { role, term, vote = '–', commit, stableIndex } = state;
     const fields = [node, role, term, vote, commit, stableIndex].map(
       (field) => `<td>${escape(field)}</td>`,
     );
-    const entries = indexes.map((index) => renderEntry(state, index, index === violation?.index));
+    const entries = indexes.map((index) => renderEntry(state, index, index === marked));
     return `<tr>${fields.join('')}${entries.join('')}</tr>`;
   });
   const headings = ['', 'role', 'term', 'vote', 'commit', 'saved', ...indexes].map(
@@ -99,20 +94,14 @@ function renderPanel(
   );
   const time =
     event.atMs === undefined ? '' : ` <time>at ${(event.atMs / 1000).toFixed(4)} s</time>`;
-  const lines = [
-    `${event.node ?? ''} ${text}`,
-    effects,
-    ...event.sent.map((message) => `to ${message.peer}: ${message.text}`),
-  ];
+  const sends = event.sent.map((message) => `to ${message.peer}: ${message.text}`);
+  const lines = [`${event.node ?? ''} ${text}`, effects, ...sends];
   return `<section id="p${row}"><h2>The logs after step ${row + 1}${time}</h2>
-<table><tr>${headings.join('')}</tr>${members.join('')}</table>${lines.map((line) => `<p>${escape(line)}</p>`).join('')}</section>`;
+<table><tr>${headings.join('')}</tr>${members.sort().join('')}</table>${lines.map((line) => `<p>${escape(line)}</p>`).join('')}</section>`;
 }
 
-function renderEntry(
-  { log, commit, firstIndex }: MemberState,
-  index: number,
-  isMarked: boolean,
-): string {
+function renderEntry(state: MemberState, index: number, isMarked: boolean): string {
+  const { log, commit, firstIndex } = state;
   const entry = log.find((candidate) => candidate.index === index);
   const mark = isMarked ? ' marked' : '';
   if (entry === undefined) {

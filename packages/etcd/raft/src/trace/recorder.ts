@@ -4,14 +4,7 @@ import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { guarantees } from '../testing/guarantees.js';
 import { formatMessage } from './format.js';
-import type {
-  MemberState,
-  Trace,
-  TraceEntry,
-  TraceEvent,
-  TraceMessage,
-  TraceViolation,
-} from './trace.js';
+import type { MemberState, Trace, TraceEntry, TraceEvent, TraceMessage } from './trace.js';
 
 type RecorderOptions = {
   readonly now?: () => number;
@@ -22,6 +15,7 @@ type RecorderOptions = {
 };
 
 const logTailMax = 12;
+const readyDelayMsMax = 5;
 
 export class TraceRecorder {
   readonly #events: TraceEvent[] = [];
@@ -66,6 +60,14 @@ export class TraceRecorder {
   }
 
   readied(id: string, core: RaftNode, { entries, snapshot, reads }: Ready): void {
+    // A host may take the Ready of a message a little later, after other members have acted.
+    const position = this.#events.findLastIndex(({ node }) => node === this.#name(id));
+    const { received, state, sent, atMs = -Infinity } = this.#events[position] ?? {};
+    const isRecent = (this.#options.now?.() ?? 0) - atMs < readyDelayMsMax;
+    if (received !== undefined && state === undefined && sent?.length === 0 && isRecent) {
+      this.#events.splice(position, 1);
+      this.begin(id, received);
+    }
     const { notes } = this.#current(id);
     if (snapshot !== undefined) notes.push(`installs snapshot ${snapshot.index}/${snapshot.term}`);
     for (const { index } of reads) notes.push(`serves a read at index ${index}`);
@@ -88,15 +90,12 @@ export class TraceRecorder {
     this.#current(id).state = state;
   }
 
-  toTrace(source: string, violation?: TraceViolation): Trace {
-    if (violation === undefined) return { source, events: [...this.#events] };
+  toTrace(source: string, violation?: Trace['violation']): Trace {
+    const events = [...this.#events];
+    if (violation === undefined) return { source, events };
     const { invariant, detail, index } = violation;
     const guarantee = guarantees[invariant];
-    return {
-      source,
-      events: [...this.#events],
-      violation: { invariant, guarantee, detail, index },
-    };
+    return { source, events, violation: { invariant, guarantee, detail, index } };
   }
 
   /** Returns the event to which a member's effects belong: the latest one if it is the member's, or else a new one. */

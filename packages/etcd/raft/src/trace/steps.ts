@@ -53,7 +53,9 @@ export function listSteps({ events, violation }: Trace, uncutMax = 80): readonly
   if (steps.length <= uncutMax) return steps;
   const changes = steps.filter(({ effects, event }) => effects !== '' || event.notes.length > 0);
   const requests = steps.filter(({ event }) => event.node !== undefined && !states.has(event.node));
-  const groups = [milestones, indexChanges, changes, requests, steps.slice(-5)];
+  const culprit = (steps.at(-1)?.sender ?? steps.at(-1)?.event)?.node;
+  const culpritSteps = steps.filter(({ event }) => event.node === culprit).slice(-6);
+  const groups = [milestones, indexChanges, changes, requests, culpritSteps, steps.slice(-5)];
   const kept = groups.flatMap((group) => group.slice(-keptMax));
   const keptEvents = new Set(kept.flatMap(({ event, sender }) => [event, sender]));
   return steps.filter(({ event }) => keptEvents.has(event));
@@ -71,7 +73,7 @@ export function formatSteps(trace: Trace, uncutMax?: number): readonly string[] 
     const entries = log.map((entry) => ` ${entry.index}/${entry.term}`).join('');
     return `${node}  ${role.padEnd(12)}  term ${term}  commit ${commit}  log${entries}`;
   });
-  return [...lines, '', ...logs];
+  return [...lines, '', ...logs.sort()];
 }
 
 function describeChange(before: MemberState, after: MemberState): string {

@@ -8,10 +8,10 @@ export type Trace = {
   readonly source: string;
   readonly events: readonly TraceEvent[];
   /** The violation that the last event caused, if any. */
-  readonly violation?: TraceViolation | undefined;
+  readonly violation?: TraceViolation;
 };
 
-export type TraceViolation = {
+type TraceViolation = {
   readonly invariant: string;
   /** The invariant in plain words, unless its name says it all. */
   readonly guarantee?: string | undefined;

@@ -22,7 +22,7 @@ export const readMutants: readonly Mutant[] = [
     from: 'if (pending.number > round) break;',
     to: 'if (pending.number > round + 1_000_000) break;',
     judge: 'core',
-    violates: /linearizable/,
+    violates: /linearizable|a majority confirms a read/,
   },
   {
     name: 'ask-nobody',
@@ -42,7 +42,7 @@ export const readMutants: readonly Mutant[] = [
     from: 'return isMajority(core, new Set([core.id, requester]));',
     to: 'return core.voters.size > 0;',
     judge: 'core',
-    violates: /linearizable/,
+    violates: /linearizable|a majority confirms a read/,
   },
   {
     name: 'forgotten-round',

@@ -28,7 +28,7 @@ export function roundTrip<Response>(
     if (isFinished) return;
     isFinished = true;
     cleanUp();
-    if (typeof result === 'string') recorder?.begin('clients', `no response to ${describe()}`);
+    if (typeof result === 'string') recorder?.begin('client', `no response to ${describe()}`);
     onResult(result);
   };
   if (process === undefined || machine?.backend === undefined) {
@@ -42,12 +42,13 @@ export function roundTrip<Response>(
     timeout.run = undefined;
     removeDeathListener();
   };
-  const received = recorder?.send('clients', machine.host, describe());
+  const received = recorder?.send('client', machine.host, describe());
   process.after(network.delay(), () => {
     received?.();
     serve({ app, process }, (response) => {
-      const format = (): string => `${describe()}: ${JSON.stringify(response).slice(0, 200)}`;
-      const returned = recorder?.send(machine.host, 'clients', format());
+      const format = (): string =>
+        `${describe()}: ${JSON.stringify(response).slice(0, 200).replaceAll('"', '')}`;
+      const returned = recorder?.send(machine.host, 'client', format());
       loop.scheduleAt(loop.now + network.delay(), () => {
         returned?.();
         finish(response);

@@ -116,7 +116,8 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
   });
   if (values.help) return { kind: 'help' };
   const kind = parseChoice('command', positionals[0] ?? 'seeds', commandNames);
-  const [file, extra] = kind === 'run' ? positionals.slice(1) : ['', positionals[1]];
+  const file = kind === 'run' ? positionals[1] : '';
+  const extra = positionals[kind === 'run' ? 2 : 1];
   if (file === undefined) throw new Error('specify the script to run: corral-sim run FILE');
   if (extra !== undefined) throw new Error(`unexpected argument "${extra}"`);
   const shared = kind === 'search' || kind === 'run' ? sharedOptions[kind] : [];

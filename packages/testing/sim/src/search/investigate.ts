@@ -5,7 +5,7 @@ import { guarantees } from '@corral/raft/testing';
 import { explore } from './explore.js';
 import { reduceScript } from './reduce.js';
 
-const followUpSeeds = 2_500;
+const followUpSeeds = 2_000;
 /** Reducing several runs gives a shorter script, because each reduction ends in a local minimum. */
 const reducedRunsMax = 6;
 const ranking = Object.keys(guarantees);
@@ -16,6 +16,8 @@ export function investigate(failingSeed: number): { script: string; invariants: 
   for (let seed = failingSeed; seed < failingSeed + followUpSeeds; seed += 1) {
     const { script, violation } = explore(seed);
     if (violation !== undefined) runs.getOrInsert(violation.invariant, []).push(script);
+    // Little can outrank the five properties of the paper, so a few examples of one are enough.
+    if (ranking.slice(0, 5).some((name) => runs.get(name)?.length === 2 * reducedRunsMax)) break;
   }
   const rank = (name: string): number => (name in guarantees ? ranking.indexOf(name) : Infinity);
   const invariants = [...runs.keys()].sort((a, b) => rank(a) - rank(b));

@@ -30,7 +30,7 @@ it('detects a disk that loses synced writes, and shrinks the failing run', async
   expect(result.out).toMatch(/^violated "a member that nobody damaged starts"\.\n {2}n\d: /);
   expect(result.out).toContain('\nreproduce: corral-sim --seed 5 --profile crash\n');
   const page = readFileSync(join(outDir, 'trace.html'), 'utf8');
-  expect(page).toMatch(/receives from clients: client \d+ \w+ k\d/);
+  expect(page).toMatch(/receives from client: client \d+ \w+ k\d/);
   expect(page.match(/<label/g)?.length).toBeLessThan(120);
 
   const [, shrunkArgs = ''] = /^smallest: corral-sim (.*)$/m.exec(result.out) ?? [];
