@@ -184,6 +184,17 @@ describe('invariants', () => {
     });
   });
 
+  it('`recover` accepts the documented deadlock after shrinking from two voters to one', () => {
+    const removal = ['campaign n2', 'run', 'change n2 remove n2', 'deliver n2 n1', 'deliver n1 n2'];
+    const election = ['drop', 'campaign n1', 'deliver n1 n2', 'disk n1 hold', 'deliver n2 n1'];
+    const crash = ['deliver n1 n2 append', 'restart n1', 'recover', 'status n1', '----'];
+
+    const { text, trace } = run(cluster.replace(' n3=', ''), ...removal, ...election, ...crash);
+
+    expect(text).toMatch(/n1 \w+ term \d+ leader - commit 2 applied 2 voters n1 n2\n$/);
+    expect(trace.violation).toBeUndefined();
+  });
+
   it('`recover` fails only if the cluster cannot catch up', () => {
     const script = [cluster, 'cut n3 n1 n2', 'campaign n1', 'run', 'crash n2', 'recover'];
     expect(run(...script).trace.violation).toBeUndefined();

@@ -29,17 +29,17 @@ export class Scenario {
   /** The search sets neither the output lines nor the recorder, which makes it much faster. */
   output: string[] | undefined;
   recorder: TraceRecorder | undefined;
-  #checker = new RaftChecker(this.results);
+  checker = new RaftChecker(this.results);
 
   /** Starts the first members. Index 1 is a snapshot with the voters, and `logs` has the terms of the later entries. */
   boot(settings: Partial<RaftConfig>, logs: ReadonlyMap<NodeId, readonly Term[]>): void {
     this.config = { ...defaultConfig, ...settings };
-    this.#checker = new RaftChecker(this.results, this.config);
+    this.checker = new RaftChecker(this.results, this.config);
     const snapshot = { index: 1, term: 1, voters: [...logs.keys()] };
     const fields = { kind: 'command', data: new Uint8Array(0), change: undefined } as const;
     const toEntry = (term: Term, i: number): Entry => ({ index: i + 2, term, ...fields });
     const entryLists = [...logs.values()].map((log) => log.map(toEntry));
-    this.#checker.bootedFromSnapshot(snapshot.voters, entryLists);
+    this.checker.bootedFromSnapshot(snapshot.voters, entryLists);
     for (const [id, log] of logs) {
       const hardState = { term: log.at(-1) ?? 1, vote: undefined, commit: 1 };
       this.add(id, { hardState, snapshot, entries: log.map(toEntry) });
@@ -55,7 +55,7 @@ export class Scenario {
   start(id: NodeId): void {
     const disk = this.disk(id);
     const core = new RaftNode({ ...this.config, id, random }, disk);
-    const view = this.#checker.started(id, disk, disk);
+    const view = this.checker.started(id, disk, disk);
     this.members.set(id, new Member(core, view, disk, this.results));
     this.recorder?.observe(id, core, disk.entries);
     this.input(id, undefined, () => undefined);
@@ -91,13 +91,13 @@ export class Scenario {
     if (cause !== undefined) this.recorder?.begin(id, cause);
     run(member);
     this.recorder?.observe(id, core);
-    this.#checker.looked(view, core);
+    this.checker.looked(view, core);
     for (let count = 0; !member.isBatching && core.hasReady(); count += 1) {
       if (count > stepsMax) throw new Violation('liveness', `${id} never stops producing Readys`);
       const ready = core.ready();
       this.output?.push(...formatReady(ready).map((line) => `${id} ${line}`));
       this.recorder?.readied(id, core, ready);
-      this.#checker.readied(view, core, ready);
+      this.checker.readied(view, core, ready);
       member.checkReads(ready);
       this.appliedMax = Math.max(this.appliedMax, view.applied);
       this.#send(member, ready.messages);
@@ -117,7 +117,7 @@ export class Scenario {
     if (last === undefined) return;
     member.core.saved(last.number);
     this.recorder?.observe(member.view.id, member.core);
-    this.#checker.looked(member.view, member.core);
+    this.checker.looked(member.view, member.core);
     for (const { messagesAfterSave } of saves) this.#send(member, messagesAfterSave);
   }
 
@@ -127,7 +127,7 @@ export class Scenario {
     const term = disk.at(index)?.term;
     const isNew = index > (disk.snapshot?.index ?? 0) && unsaved.every((ready) => !ready.snapshot);
     if (term === undefined || !isNew || index > view.applied) return false;
-    const { voters, learners } = this.#checker.members.at(index);
+    const { voters, learners } = this.checker.members.at(index);
     const snapshot = { index, term, voters: voters.toSorted(), learners };
     disk.snapshot = snapshot;
     disk.entries = disk.entries.filter((entry) => entry.index >= Math.min(keepFrom, index + 1));
@@ -162,7 +162,7 @@ export class Scenario {
       const suffix = isLost ? ' (lost)' : '';
       this.output?.push(`${from} > ${to}: ${formatMessage(message, formatEntries)}${suffix}`);
       this.recorder?.sent(message);
-      this.#checker.sent(view, message);
+      this.checker.sent(view, message);
       if (!isLost) this.queue.push(message);
     }
   }

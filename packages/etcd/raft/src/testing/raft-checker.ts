@@ -55,7 +55,8 @@ export class RaftChecker {
   readonly members = new MembershipTracker();
   readonly #results: CheckResults;
   readonly #preVote: boolean;
-  readonly #leaders = new Map<number, NodeId>();
+  /** The leader of each term. */
+  readonly leaders = new Map<number, NodeId>();
   readonly #leaderLogs = new Map<number, LeaderLog>();
   /** Prefix hashes, keyed by index and term. */
   readonly #prefixHashes = new Map<number, number>();
@@ -160,7 +161,7 @@ export class RaftChecker {
     if (leaderTerm === view.leads) return;
     view.leads = leaderTerm;
     if (leaderTerm === undefined) return;
-    const previousLeader = this.#leaders.get(leaderTerm);
+    const previousLeader = this.leaders.get(leaderTerm);
     const isOnlyLeader = previousLeader === undefined;
     this.#expect(
       isOnlyLeader,
@@ -168,7 +169,7 @@ export class RaftChecker {
       () => `${previousLeader} and ${id} lead in term ${leaderTerm}`,
     );
     this.#checkElection(id, core);
-    this.#leaders.set(leaderTerm, id);
+    this.leaders.set(leaderTerm, id);
     this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
     view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
     this.#results.count('elections');
@@ -275,7 +276,7 @@ export class RaftChecker {
     const matches = index <= log.lastIndex && followerHash === (log.chain[index] ?? committed);
     const invariant = 'an acknowledgement is true';
     const describe = (): string =>
-      `${view.id} acknowledges ${index} to ${this.#leaders.get(term)}, whose log of term ${term} differs`;
+      `${view.id} acknowledges ${index} to ${this.leaders.get(term)}, whose log of term ${term} differs`;
     this.#expect(matches, invariant, describe, index);
   }
 
