@@ -26,7 +26,7 @@ type Script = {
   readonly acknowledgesTryPut?: true;
   /** Acknowledges only the `tryPut` with this number, counted from 1. */
   readonly acknowledgedTryPut?: number;
-  readonly stepsDown?: 'at once' | 'never';
+  readonly stepsDown?: 'at once' | 'on resume' | 'never';
 };
 
 function createFakes(
@@ -40,6 +40,7 @@ function createFakes(
     return { latest: [latest], previous: [previous], nothing: [] }[age];
   };
   let tryPuts = 0;
+  let hasSteppedDown = script.stepsDown === 'at once';
   const session = {
     put,
     tryPut(key: string, value: string) {
@@ -58,9 +59,12 @@ function createFakes(
     ],
   });
   const cluster = {
-    status: () => Promise.resolve(view(script.stepsDown === 'at once' ? 'follower' : 'leader')),
+    status: () => Promise.resolve(view(hasSteppedDown ? 'follower' : 'leader')),
     inject: () => Promise.resolve({ id: 1 }),
-    heal: () => Promise.resolve(),
+    heal() {
+      hasSteppedDown ||= script.stepsDown === 'on resume';
+      return Promise.resolve();
+    },
     waitFor: {
       healthy: () => Promise.resolve(),
       roles: () => Promise.resolve({ leader: 'n1', followers: ['n2', 'n3'] }),
@@ -88,7 +92,9 @@ describe.each<[string, Sequence, readonly (readonly [Script, RegExp])[]]>([
       [{}, /^passed/],
       [{ tryGet: 'nothing' }, /^passed/],
       [{ tryGet: 'previous' }, /^violation: .*deposed leader n1 returned "old"/],
-      [{ stepsDown: 'at once' }, /^not-covered: n1 stepped down/],
+      [{ stepsDown: 'at once' }, /^not-covered: n1 no longer reported/],
+      [{ stepsDown: 'on resume' }, /^not-covered: n1 no longer reported/],
+      [{ stepsDown: 'on resume', tryGet: 'previous' }, /^violation/],
       [{ tryLocalGet: 'nothing' }, /^not-covered: n1 did not respond/],
     ],
   ],
@@ -173,7 +179,7 @@ describe('the sequences as steps of a schedule', () => {
     expect(gaps).toContainEqual({
       kind: 'limit',
       subject: 'deposed-leader',
-      reason: 'n1 stepped down before it could be paused',
+      reason: 'n1 no longer reported that it led after it was resumed',
     });
     expect(faults).toMatchObject({ 'deposed-leader': 2, 'lagging-follower': 1 });
   });

@@ -7,13 +7,13 @@ import {
   findRaftRole,
   findStaleRead,
   inject,
-  isolate,
+  planIsolation,
   sequenceWait,
   uniqueKey,
 } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 
-/** Isolates and pauses the leader, writes through its successor, queues reads at the old leader, and resumes it. */
+/** Pauses and isolates the leader, writes through its successor, queues reads at the old leader, and resumes it. */
 export async function readFromDeposedLeader(
   cluster: SequenceCluster,
   client: SequenceClient,
@@ -54,33 +54,43 @@ async function depose(
   cluster: SequenceCluster,
   client: SequenceClient,
   leader: string,
-  onIsolated?: () => void,
+  onPaused?: () => void,
 ): Promise<SequenceResult> {
   const key = uniqueKey('deposed');
   const oldLeader = client.via(leader, { timeoutMs: 1_500 });
   await oldLeader.put(key, 'old');
 
-  await isolate(cluster, leader);
-  onIsolated?.();
-  if (findRaftRole(await cluster.status({ units: false }), leader) !== 'leader')
-    return { kind: 'not-covered', reason: `${leader} stepped down before it could be paused` };
+  // Pause the leader before the cut. Verifying a cut takes time, in which a running leader would count ticks
+  // and stop trusting its quorum. The cut must precede the election, or the successor's messages would wait
+  // in the old leader's sockets and depose it as soon as it resumes.
+  const cut = await planIsolation(cluster, leader);
   const resume = await inject(cluster, { kind: 'pause', node: leader });
+  onPaused?.();
+  await inject(cluster, cut);
   const successor = await cluster.waitFor.leader({ not: leader, ...sequenceWait });
   await client.via(successor.name).put(key, 'new');
 
   const queuedReads = oldLeader.tryGet(key);
   await resume();
   // Also send a local read, which needs no quorum, to confirm that the old leader runs and still has the old
-  // value.
-  const [queuedValues, laterValues, localValues] = await Promise.all([
+  // value. Ask for its role right after that, because it may step down before the other reads time out.
+  const [queuedValues, laterValues, [localValues, status]] = await Promise.all([
     queuedReads,
     oldLeader.tryGet(key),
-    oldLeader.tryLocalGet(key),
+    oldLeader
+      .tryLocalGet(key)
+      .then(async (values) => [values, await cluster.status({ units: false })] as const),
   ]);
   const reader = `the deposed leader ${leader}`;
   const staleRead = findStaleRead(reader, [...queuedValues, ...laterValues], 'new');
   if (staleRead !== undefined) return staleRead;
-  return localValues.includes('old')
+  if (!localValues.includes('old'))
+    return { kind: 'not-covered', reason: `${leader} did not respond after it was resumed` };
+  // An isolated member cannot win an election, so a member that leads now has led since it was resumed.
+  return findRaftRole(status, leader) === 'leader'
     ? { kind: 'passed' }
-    : { kind: 'not-covered', reason: `${leader} did not respond after it was resumed` };
+    : {
+        kind: 'not-covered',
+        reason: `${leader} no longer reported that it led after it was resumed`,
+      };
 }

@@ -37,7 +37,7 @@ export class ExpiringLeases implements Disposable {
     });
   }
 
-  /** Call this as soon as the leader is isolated. It must stay isolated until the result is known. */
+  /** Call this as soon as the leader is paused or isolated. It must reach no follower until the result is known. */
   verify(): Promise<SequenceResult> {
     this.#isIsolated = true;
     // The old leader may have expired the leases that ran out before its isolation.

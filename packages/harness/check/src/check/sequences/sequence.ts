@@ -121,10 +121,15 @@ export async function isolate(
   cluster: SequenceCluster,
   node: string,
 ): Promise<() => Promise<unknown>> {
+  return inject(cluster, await planIsolation(cluster, node));
+}
+
+/** Returns the fault that cuts `node` off from all other nodes. */
+export async function planIsolation(cluster: SequenceCluster, node: string): Promise<FaultSpec> {
   const { nodes } = await cluster.status({ units: false });
   const others = nodes.filter(({ name, removed }) => name !== node && removed !== true);
   const names = others.map(({ name }) => name);
-  return inject(cluster, { kind: 'cut', links: linksBetween([node], names) });
+  return { kind: 'cut', links: linksBetween([node], names) };
 }
 
 /** Returns the Raft role that the member itself reports, or undefined if it does not respond. */
