@@ -171,7 +171,7 @@ export class FaultManager {
     // before all its processes have exited.
     const at = clock.wallTime();
     if ('links' in spec && getLinkEffect(spec) === undefined) {
-      for (const link of this.#affectedLinks(spec)) await runtime.resetLink(link);
+      await waitForAll(this.#affectedLinks(spec).map((link) => runtime.resetLink(link)));
       this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return { spec, reach: decideReach(spec, facts) };
     }

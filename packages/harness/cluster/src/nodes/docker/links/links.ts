@@ -58,8 +58,8 @@ export class DockerLinks {
    * when it starts.
    */
   readonly #queuedUpdates = new Map<string, Promise<void>>();
-  /** The resets in progress. The two directions of a link share one. */
-  readonly #resets = new Map<string, Promise<void>>();
+  /** The links of the next reset. A fault's links share one, because each script on a node costs an exec. */
+  #nextReset: { readonly links: DirectedLink[]; readonly done: Promise<void> } | undefined;
   /** The error output of each node whose last update could not delay client containers. */
   readonly #clientDelayFailures = new Map<string, string>();
   /** The nodes to which the engine has ever given another MAC address than the requested one. */
@@ -187,24 +187,31 @@ export class DockerLinks {
    * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
   reset(link: DirectedLink): Promise<void> {
-    const key = [link.from, link.to].sort().join('>');
-    return this.#resets.getOrInsertComputed(key, () =>
-      this.#resetNow(link).finally(() => this.#resets.delete(key)),
-    );
+    const links: DirectedLink[] = [];
+    this.#nextReset ??= { links, done: Promise.resolve().then(() => this.#resetNow(links)) };
+    this.#nextReset.links.push(link);
+    return this.#nextReset.done;
   }
 
-  async #resetNow({ from, to }: DirectedLink): Promise<void> {
-    const endpoints = [this.#getNode(from), this.#getNode(to)] as const;
+  async #resetNow(links: readonly DirectedLink[]): Promise<void> {
+    this.#nextReset = undefined;
     const { run } = this.#options;
-    const subnets = await Promise.all(endpoints.map(({ name }) => run(name, flannelSubnetScript)));
-    const results = await Promise.all(
-      endpoints.map(({ name }, i) => {
-        const peerSubnet = subnets[1 - i]?.stdout.trim() ?? '';
-        return run(name, resetScript(listDestinations(endpoints[i === 0 ? 1 : 0], peerSubnet)));
-      }),
+    const nodes = [...new Set(links.flatMap(({ from, to }) => [from, to]))].map((name) =>
+      this.#getNode(name),
     );
-    if (results.some((result) => result?.code === resetFailedCode))
-      throw this.#resetUnavailableError({ from, to });
+    const subnets = await Promise.all(nodes.map(({ name }) => run(name, flannelSubnetScript)));
+    const resets = nodes.map(async ({ name }) => {
+      const own = links.filter(({ from, to }) => from === name || to === name);
+      const destinations = nodes.flatMap((peer, i) =>
+        peer.name !== name && own.some(({ from, to }) => from === peer.name || to === peer.name)
+          ? listDestinations(peer, subnets[i]?.stdout.trim() ?? '')
+          : [],
+      );
+      const result = await run(name, resetScript(destinations));
+      return result?.code === resetFailedCode ? own : [];
+    });
+    const [failed] = (await Promise.all(resets)).flat();
+    if (failed !== undefined) throw this.#resetUnavailableError(failed);
   }
 
   /** Like `reset`, for the connections between a node and the clients that bypass its client proxy. */

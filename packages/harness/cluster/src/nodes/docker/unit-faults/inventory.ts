@@ -115,10 +115,11 @@ export function parseInventory(output: string): {
 export function printUnitRecords(listCall: string, properties: readonly string[]): string {
   return String.raw`bus() { verb=$1; shift; busctl --timeout=5 --json=short $verb org.freedesktop.systemd1 "$@"; }
 bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ${listCall} |
-  jq -r '.data[0][] | "\(.[0]) \(.[6])"' | while read -r name path; do
-  bus get-property $path org.freedesktop.systemd1.Service Environment ${properties.join(' ')} |
-    jq -sr --arg name "$name" 'select(length == ${properties.length + 1}) | "unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
-done`;
+  jq -r '.data[0][] | "\(.[0] | tojson) \(.[6])"' | while read -r name path; do
+  values=$(bus get-property $path org.freedesktop.systemd1.Service Environment ${properties.join(' ')}) &&
+    printf '%s\n' "$name" "$values"
+done | jq -nr 'inputs as $name | [limit(${properties.length + 1}; inputs)] |
+  "unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'`;
 }
 
 /**

@@ -153,6 +153,26 @@ it('rejects a connection reset if the kernel cannot close connections', async ()
   });
 });
 
+it("resets all of a node's links in one script, and no other link", async () => {
+  const star = testPlan({ name: 'star', central: 3, runtime: 'docker' });
+  const scripts: string[] = [];
+  const run: DockerLinksOptions['run'] = (node, script) => {
+    const peers = star.nodes.filter(({ address }) => script.includes(`routed_subnets ${address})`));
+    if (peers.length > 0) scripts.push(`${node}: ${peers.map(({ name }) => name).join(' ')}`);
+    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  };
+  const links = new DockerLinks({ plan: star, getDelayProgram, readMacAddresses, run });
+
+  await Promise.all([
+    links.reset({ from: 'n1', to: 'n2' }),
+    links.reset({ from: 'n2', to: 'n1' }),
+    links.reset({ from: 'n3', to: 'n1' }),
+  ]);
+  await links.reset({ from: 'n2', to: 'n3' });
+
+  expect(scripts).toEqual(['n1: n2 n3', 'n2: n1', 'n3: n1', 'n2: n3', 'n3: n2']);
+});
+
 it('treats a connection reset as successful if only new connections remain', async () => {
   const links = createLinksWithFakeSs('0 0 10.0.0.1:2380 10.0.0.2:4001');
 
