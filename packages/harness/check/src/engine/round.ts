@@ -257,7 +257,8 @@ export class RoundExecution {
       new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, { cause });
     const specs = toFaultSpecs(fault, layout, seed, this.#round.group);
     const misses: unknown[] = [];
-    for (const spec of specs) {
+    // The parts of a fault hit together, so that no unit has restarted before the last one is killed.
+    const injections = specs.map(async (spec) => {
       try {
         const record = await control.inject(spec, {
           forMs: isInstant(fault) ? 0 : forMs,
@@ -279,7 +280,10 @@ export class RoundExecution {
         if (!hasNoTarget) throw toError(cause);
         misses.push(cause);
       }
-    }
+    });
+    // A failure must wait for the other parts, because they have to be healed.
+    await Promise.allSettled(injections);
+    await Promise.all(injections);
     const isInjected = misses.length < specs.length;
     // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
     if (!isInjected && isReplay) throw toError(misses[0]);

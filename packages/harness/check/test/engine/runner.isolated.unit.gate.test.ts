@@ -11,6 +11,7 @@ import {
   isolatePrimary,
 } from '../../src/engine/situations.js';
 import type { Target } from '../../src/engine/target.js';
+import type { FaultRecord } from '../../src/faults.js';
 import { describeGaps } from '../../src/report/facts.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import {
@@ -58,6 +59,33 @@ it('replays all faults of a round whose first fault came after the writes had st
   });
 
   expect(result.faults).toEqual({ kill: 2, pause: 2 });
+});
+
+it('injects the parts of a fault at once, and heals a slow part when another fails', async () => {
+  const events: string[] = [];
+  const target = createFakeTarget(
+    {},
+    {
+      async inject(spec) {
+        const node = 'node' in spec ? spec.node : '';
+        events.push(`${systemClock.now()} inject ${node}`);
+        await systemClock.sleep(node === 'w1' ? 100 : 500);
+        if (node === 'w1') throw new Error('no answer');
+        return { id: 7, spec } as FaultRecord;
+      },
+      heal: (faults) => Promise.resolve(events.push(`heal ${faults.map(({ id }) => id).join()}`)),
+    },
+  );
+  const nodesByUnit = { 'a.service': ['w1'], 'b.service': ['w2'] };
+  const faults = [{ kind: 'kill-unit', nodes: ['w1', 'w2'], atMs: 0 }] as const;
+
+  const { runError } = await run(
+    { ...target, layout: { ...layout, nodesByUnit } },
+    { first: [{ restMs: 0, holdMs: 1_000, faults }] },
+  );
+
+  expect(events).toEqual(['0 inject w1', '0 inject w2', 'heal 7']);
+  expect(runError?.message).toBe('cannot inject kill-unit w1,w2: no answer');
 });
 
 it('says what a round is waiting for', async () => {
