@@ -197,6 +197,13 @@ export class RecoveryError extends ClusterError {
   }
 }
 
+/** Whether a container's own state shows the failure, so that no doubt about the requests can excuse it. */
+export function isContainerFailure(error: ClusterError): boolean {
+  return (
+    (error instanceof RecoveryError && error.kind === 'unhealthy') || 'downNodes' in error.details
+  );
+}
+
 export function toLimit(subject: string, reason: string): Gap {
   return { kind: 'limit', subject, reason };
 }

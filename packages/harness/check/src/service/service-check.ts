@@ -5,7 +5,7 @@ import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import { startStep } from '../engine/progress.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
-import { RecoveryError } from '../report/facts.js';
+import { isContainerFailure } from '../report/facts.js';
 import type { RunFacts } from '../report/facts.js';
 import { createReport } from '../report/report.js';
 import type { CheckResult } from '../report/report.js';
@@ -257,7 +257,6 @@ function attributeError(
 ): ClusterError | undefined {
   if (error?.code !== 'E_TIMEOUT')
     return signal.aborted ? new ClusterError('E_FAILED', 'the check was interrupted') : error;
-  const isUnhealthy = error instanceof RecoveryError && error.kind === 'unhealthy';
-  if (source.doubt === undefined || isUnhealthy || 'downNodes' in error.details) return error;
+  if (source.doubt === undefined || isContainerFailure(error)) return error;
   return new ClusterError('E_FAILED', `${source.doubt}, or ${error.message}`, { cause: error });
 }

@@ -38,18 +38,20 @@ export class ServiceRoles {
   #primaries: readonly string[] = [];
   /** The nodes without which the writes have stalled. */
   readonly #neededNodes = new Set<string>();
+  readonly #isLoneProbe: boolean;
   #isNamed = false;
   #isFirstSearch = true;
 
   constructor(
     workloads: readonly RunningWorkload[],
-    { clientNodes, targets, services }: ServiceLayout,
+    { clientNodes, targets, services, isProbed }: ServiceLayout,
     signal: AbortSignal | undefined,
   ) {
     this.#workloads = workloads;
     this.#clientNodes = clientNodes;
     this.#candidates = [...new Set([...targets, ...listNodes(services)])];
     this.#signal = signal;
+    this.#isLoneProbe = isProbed === true && clientNodes.length === 1;
   }
 
   /** Whether the last search found a primary. */
@@ -142,7 +144,8 @@ export class ServiceRoles {
       return targets.every((node) => writes.some((write) => write.node === node));
     };
     await Promise.all([
-      hold(observationMs.min, this.#signal),
+      // The nodes of a cluster need time to show different roles, but a lone probe has none.
+      hold(this.#isLoneProbe ? 0 : observationMs.min, this.#signal),
       eventually(haveAllResponded, observationMs.max, this.#signal),
     ]);
     return listWriters(workloads, since).filter((node) => targets.includes(node));

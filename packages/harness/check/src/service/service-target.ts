@@ -4,7 +4,7 @@ import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { NodeControl, Target } from '../engine/target.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { RecoveryError, toLimit } from '../report/facts.js';
+import { RecoveryError, isContainerFailure, toLimit } from '../report/facts.js';
 import type { Gap, RecoveryFindingKind } from '../report/facts.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
@@ -297,13 +297,13 @@ export class ServiceTarget implements Target {
   ): ClusterError {
     const headline = `the ${isApplication(this.layout) ? 'application' : 'service'} did not recover${limit} after ${this.#lastFaults}: `;
     const message = `${this.#hasFaults ? headline : ''}${problem}`;
-    if (kind === 'unhealthy' || 'downNodes' in details)
-      return new RecoveryError(kind, message, { details });
+    const error = new RecoveryError(kind, message, { details });
+    if (isContainerFailure(error)) return error;
     const isChanged = this.clients.some((workload) => workload[probe].isResponseChanged?.());
     const requests = listSentSince(this.clients, systemClock.now() - this.#recoveryMs);
     return (
       excuseSlowRequests(message, this.#hasFaults ? requests : []) ??
-      new RecoveryError(isChanged ? 'changed-response' : kind, message)
+      (isChanged ? new RecoveryError('changed-response', message) : error)
     );
   }
 
@@ -464,6 +464,8 @@ export class ServiceTarget implements Target {
   }
 
   async #waitForClients(signal: AbortSignal): Promise<readonly string[]> {
+    // At their usual rate, probes would need half a second to show even an instant recovery.
+    for (const workload of this.clients) workload[probe].hurry?.(2 * recoveryWrites);
     const [writeProblems, nodeProblems, streakProblem] = await Promise.all([
       Promise.all(
         this.#workloads.map((workload) =>
