@@ -14,7 +14,8 @@ export const cleanCount = 500;
 export const windowCount = 1_000;
 
 const blockSize = 10;
-const significance = { suspicion: 0.05, proof: 0.01 };
+/** A false improvement costs only another window, so it needs little evidence. */
+const significance = { improvement: 0.2, suspicion: 0.05, proof: 0.01 };
 /** A window with this many failed blocks need not be full, if it is worse than the baseline. */
 const decisiveBlocks = 25;
 const shareFactorMin = 1.5;
@@ -53,7 +54,7 @@ export function isWorse(window: Outcomes, baseline: Outcomes): boolean {
 }
 
 export function hasImproved(window: Outcomes, previous: Outcomes): boolean {
-  return findPValue(previous, window) < significance.proof;
+  return findPValue(previous, window) < significance.improvement;
 }
 
 /** Whether the window is worse, and not because of a single outage. */

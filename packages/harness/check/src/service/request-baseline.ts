@@ -95,7 +95,7 @@ export class RequestBaseline {
   async findLastingErrors(recoveryMs: number, signal: AbortSignal): Promise<string | undefined> {
     const baseline = this.#baseline;
     if (baseline.length === 0) return undefined;
-    const deadline = systemClock.now() + recoveryMs;
+    let deadline = systemClock.now() + recoveryMs;
     const hasEnded = (): boolean => endsClean(this.#listOutcomes(this.#recoveredAt));
     const isEnough = (window: Outcomes): boolean => hasEnded() || isComplete(window, baseline);
     const observeWindow = async (): Promise<Outcomes> => {
@@ -109,9 +109,11 @@ export class RequestBaseline {
       this.#accepted = previous;
       return undefined;
     }
-    await this.#observe(hasEnded, Math.max(0, deadline - systemClock.now()), signal);
     // These windows have the usual rate, so that the check's own burst cannot cause their failures.
     for (;;) {
+      await this.#observe(hasEnded, Math.max(0, deadline - systemClock.now()), signal);
+      // Adjacent windows differ too little to show that a share is falling.
+      deadline = systemClock.now() + recoveryMs;
       const window = await observeWindow();
       if (hasEnded() || !isLastinglyWorse(window, baseline)) return undefined;
       // A share that keeps falling, as in a pool that drains its dead connections, is not lasting.

@@ -106,13 +106,16 @@ describe('the share of failed requests', () => {
     expect((await check(() => 0.01, { seed, ...rounds })).runError).toBeUndefined();
   });
 
-  it.for<[string, (ms: number) => number]>([
-    ['ends within the recovery time', (ms) => (ms < 30_000 ? 0.3 : 0)],
-    ['keeps falling after the recovery time', (ms) => 0.5 ** (2 + ms / 15_000)],
-  ])('may be higher if it %s', async ([, getShare]) => {
-    const { runError } = await check(({ hit, ms }) => (hit.length > 0 ? getShare(ms) : 0));
+  it('may be higher if that ends within the recovery time', async () => {
+    const { runError } = await check(({ hit, ms }) => (hit.length > 0 && ms < 30_000 ? 0.3 : 0));
 
     expect(runError).toBeUndefined();
+  });
+
+  it.for([1, 4, 14])('may keep falling after the recovery time, with the seed %i', async (seed) => {
+    const getShare = ({ hit, ms }: State) => (hit.length > 0 ? 0.5 ** (2 + ms / 15_000) : 0);
+
+    expect((await check(getShare, { seed })).runError).toBeUndefined();
   });
 
   it('is still compared with the time before the first fault if it grows with each one', async () => {
