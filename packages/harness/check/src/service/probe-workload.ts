@@ -16,6 +16,7 @@ type ProbeOptions = Pick<ResolvedClientOptions, 'clients' | 'timeoutMs'> & {
 
 const successOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
 const tooManyRequests = 429;
+const startCount = 100;
 
 export class ProbeWorkload extends ServiceWorkload {
   readonly [probe]: WorkloadProbe;
@@ -27,8 +28,8 @@ export class ProbeWorkload extends ServiceWorkload {
   readonly #usual = new Map<string, UsualResponses>();
   /** Undefined if the probes must never be sent faster than usual. */
   #burstRate: number | undefined;
-  /** How many more probes are sent at the burst rate. */
-  #burstCount = 0;
+  /** How many more probes are sent at the burst rate. The first ones are, because the baseline follows them. */
+  #burstCount = startCount;
   #isBaseline = true;
   #isResponseChanged = false;
 

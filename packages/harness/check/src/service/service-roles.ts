@@ -22,7 +22,7 @@ import type { ServiceLayout } from './project.js';
 
 /** How long the nodes get to agree on a primary. A replaced primary may take seconds to step down. */
 const agreementMs = 20_000;
-/** How long writes are observed. The maximum applies if a node does not respond. */
+/** How long writes are observed, unless every node acknowledges one. The maximum applies if a node does not respond. */
 const observationMs = { min: 500, max: 4_000 };
 const queryIntervalMs = 300;
 /** How long the writes must stay unchanged before a wait for a takeover, or for writes without a replica, ends. */
@@ -38,20 +38,18 @@ export class ServiceRoles {
   #primaries: readonly string[] = [];
   /** The nodes without which the writes have stalled. */
   readonly #neededNodes = new Set<string>();
-  readonly #isLoneProbe: boolean;
   #isNamed = false;
   #isFirstSearch = true;
 
   constructor(
     workloads: readonly RunningWorkload[],
-    { clientNodes, targets, services, isProbed }: ServiceLayout,
+    { clientNodes, targets, services }: ServiceLayout,
     signal: AbortSignal | undefined,
   ) {
     this.#workloads = workloads;
     this.#clientNodes = clientNodes;
     this.#candidates = [...new Set([...targets, ...listNodes(services)])];
     this.#signal = signal;
-    this.#isLoneProbe = isProbed === true && clientNodes.length === 1;
   }
 
   /** Whether the last search found a primary. */
@@ -143,12 +141,14 @@ export class ServiceRoles {
       );
       return targets.every((node) => writes.some((write) => write.node === node));
     };
+    const listWritingTargets = (): readonly string[] =>
+      listWriters(workloads, since).filter((node) => targets.includes(node));
+    const areAllWriting = (): boolean => listWritingTargets().length === targets.length;
     await Promise.all([
-      // The nodes of a cluster need time to show different roles, but a lone probe has none.
-      hold(this.#isLoneProbe ? 0 : observationMs.min, this.#signal),
+      eventually(areAllWriting, observationMs.min, this.#signal),
       eventually(haveAllResponded, observationMs.max, this.#signal),
     ]);
-    return listWriters(workloads, since).filter((node) => targets.includes(node));
+    return listWritingTargets();
   }
 
   #hasPrimaryIn(group = this.#clientNodes): boolean {

@@ -1,11 +1,13 @@
 // Tests what `runFaults` adds to the check's engine, which a scripted run replaces.
 import { prepareFaults } from '@corral/check/service';
-import type { FaultRun, RunningWorkload } from '@corral/check/service';
+import type { RunningWorkload } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import { expect, it, vi } from 'vitest';
 import { runFaults } from '../../../src/client/services/run-faults.js';
 import type { RunFaultsOptions } from '../../../src/client/services/run-faults.js';
 import type { HostCluster } from '../../../src/client/services/service-cluster.js';
+
+type FaultRun = Awaited<ReturnType<ReturnType<typeof prepareFaults>>>;
 
 vi.mock('@corral/check/service', { spy: true });
 vi.mock('../../../src/client/services/checked-service.js', () => ({
