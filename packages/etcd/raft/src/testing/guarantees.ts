@@ -1,7 +1,7 @@
 // States the invariants of Raft in plain words, for the report of a violation.
 
 /** The paper's own properties come first. The search reports the first one that a bug violates. */
-export const guarantees: Readonly<Record<string, string>> = {
+const statements = {
   'election safety': 'At most one leader is elected in a term.',
   'leader completeness': 'A committed entry is in the log of every later leader.',
   'log matching': 'Two logs that hold the same entry are identical up to that entry.',
@@ -22,6 +22,20 @@ export const guarantees: Readonly<Record<string, string>> = {
   'a stale message has no effect': 'A member rejects or ignores a message from an earlier term.',
   'a match index is true': 'A leader counts only what a follower has acknowledged in its term.',
   'a majority confirms a read': 'A leader serves a read only after it has heard from a majority.',
+  'committed entries stay': 'A member never overwrites an entry that it knows to be committed.',
+  'the commit index only grows': 'A running member never lowers its commit index.',
+  'terms only grow': 'A running member never returns to an earlier term.',
+  'what is committed is held': 'A member commits only entries that are in its log.',
+  'entries are applied in order': 'A member applies each entry once, and skips none.',
+  'logs have no gaps': 'A member appends an entry only after the one before it.',
+  'snapshots hold committed entries': 'A snapshot covers only committed entries.',
+  'old snapshots are ignored': 'A member installs only a snapshot beyond its commit index.',
+  'a restart keeps what is committed': 'A member restarts with the entries that it has committed.',
+  'a restart finds the log as it was': 'A member restarts with a log that a leader has written.',
+  'a read finishes only once': 'A member serves or fails each read once.',
   'a member goes on': 'A member does not crash by itself.',
   liveness: 'Once the faults end, the cluster elects a leader and completes every request.',
 };
+
+export type Invariant = keyof typeof statements;
+export const guarantees: Readonly<Record<string, string>> = statements;

@@ -7,6 +7,7 @@ import type { Ready } from '../ready.js';
 import { extendLogHash } from './hash.js';
 import { MembershipTracker, formatMembers } from './membership-tracker.js';
 import type { CheckResults } from './check-results.js';
+import type { Invariant } from './guarantees.js';
 
 /** What a member's disk is known to contain. The member's messages are checked against it. */
 export type DurableLog = {
@@ -280,7 +281,7 @@ export class RaftChecker {
     this.#expect(matches, invariant, describe, index);
   }
 
-  #expect(condition: boolean, invariant: string, message: () => string, index?: number): void {
+  #expect(condition: boolean, invariant: Invariant, message: () => string, index?: number): void {
     this.#results.expect(condition, invariant, message, index);
   }
 

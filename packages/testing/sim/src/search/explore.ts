@@ -206,8 +206,8 @@ class Explorer {
     // A message from a later term mostly just ends the situation that the run has built up.
     const termMax = this.#chance(0.8) ? this.#core(id).term : Infinity;
     const messages = this.scenario.queue.filter(({ to, term }) => to === id && term <= termMax);
-    for (const ofKind of Map.groupBy(messages, ({ kind }) => kind).values()) {
-      if (this.#chance(0.5)) this.#deliver(this.#pick(ofKind.slice(this.#pick([0, -2]))));
+    for (const sameKind of Map.groupBy(messages, ({ kind }) => kind).values()) {
+      if (this.#chance(0.5)) this.#deliver(this.#pick(sameKind.slice(this.#pick([0, -2]))));
     }
   }
 
