@@ -170,7 +170,12 @@ export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
 export { checkHostAndOrigin } from './net/origin-check.js';
 export { ConnectionTracker, reservedDescriptors } from './net/connection-tracker.js';
-export { closeOnChangeHeader, memberProbePath, parseMemberProbe } from './net/member-probe.js';
+export {
+  closeOnChangeHeader,
+  memberProbePath,
+  parseMemberProbe,
+  raftEventsPath,
+} from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
 export { createMemoryConnection } from './net/memory-connection.js';
 export { ProtocolDetector } from './net/protocol-detector.js';

@@ -9,12 +9,13 @@ import {
   reservedDescriptors,
   systemErrorCode,
   memberProbePath,
+  raftEventsPath,
 } from '@corral/kit';
 import type { Clock, DialOptions, TlsFiles } from '@corral/kit';
 import { parseListenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
 import { ProbeSubscribers, handleProbe } from './api/probe.js';
-import { sendPlainError } from './api/v2/http/responses.js';
+import { sendPlainError, sendText } from './api/v2/http/responses.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
 import type { MemberLifecycle } from './member-lifecycle.js';
@@ -46,7 +47,7 @@ export type MemberListeners = {
   openToPeers(): void;
   /** Serves metrics and health checks on their dedicated addresses, even before the member is ready for clients. */
   serveMetrics(lifecycle: MemberLifecycle): void;
-  /** Starts serving `memberProbePath` on the client addresses, even before the member is ready for clients. */
+  /** Starts serving `memberProbePath` and `raftEventsPath` on the client addresses, even before the member is ready for clients. */
   serveProbes(lifecycle: MemberLifecycle): void;
   serveClients(lifecycle: MemberLifecycle, clock: Clock): void;
   /** Stops accepting client connections, and closes each open one after its current request. */
@@ -105,6 +106,10 @@ export async function bindListeners(
       const httpListeners = httpClients ?? clients;
       const subscribers = new ProbeSubscribers();
       server.onShouldAvoidChange = () => subscribers.closeAll();
+      httpListeners.serveEarly(raftEventsPath, (_request, response) => {
+        const body = JSON.stringify(server.recorder.read());
+        sendText(response, 200, ['Content-Type', 'application/json'], body);
+      });
       httpListeners.serveEarly(memberProbePath, (request, response) => {
         subscribers.addIfRequested(request);
         handleProbe(

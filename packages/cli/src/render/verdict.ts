@@ -18,7 +18,12 @@ import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { formatTable, pluralize } from './table.js';
 
-type View = { readonly dir: string; readonly pagePath: string; readonly isVerbose: boolean };
+type View = {
+  readonly dir: string;
+  readonly pagePath: string;
+  readonly raftPage?: string | undefined;
+  readonly isVerbose: boolean;
+};
 
 /** One line below the verdict. It is not printed without a text, and in a brief report if it is only a `detail`. */
 type Row = readonly [name: string, text: string | undefined | false, importance?: 'detail'];
@@ -186,13 +191,14 @@ function listRunRows(report: CheckResult, { isVerbose }: View): readonly Row[] {
 
 function listNextSteps(
   { target, details: { smallest, repeat } }: CheckResult,
-  { dir, pagePath }: View,
+  { dir, pagePath, raftPage }: View,
   isBrief: boolean,
 ): readonly Row[] {
   const needsScript = target === 'client' || target === 'probes' || smallest !== undefined;
   return [
     ['all details', isBrief && `corral check report ${shellQuote(dir)} --verbose`],
     ['report', pagePath],
+    ['raft trace', raftPage],
     ['reproduce', needsScript ? join(dir, 'repro.sh') : repeat],
   ];
 }

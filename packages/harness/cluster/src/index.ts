@@ -142,6 +142,7 @@ export { UnresponsiveDaemonError, briefSilenceMsMax } from './daemon/rpc/daemon-
 export { daemonLiveness } from './daemon/rpc/liveness.js';
 export { UnitProbe } from './client/services/unit-probe.js';
 export { saveTestLogs } from './testing/save-logs.js';
+export { collectRaftTrace, explainMissingRaftTrace } from './client/raft-trace.js';
 export { exportLogs } from './client/log-export/export-logs.js';
 export { formatDiskSize } from './model/plan/disk-size.js';
 export { loadImages } from './client/load-images.js';

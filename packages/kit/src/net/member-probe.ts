@@ -3,6 +3,8 @@
 // a member that is waiting for quorum from one that is slow or down.
 
 export const memberProbePath = '/debug/member';
+/** Serves the member's record of Raft events, under the same conditions as `memberProbePath`. */
+export const raftEventsPath = '/debug/raft';
 
 /**
  * With this request header, the member closes the connection when `shouldAvoid` changes. The response

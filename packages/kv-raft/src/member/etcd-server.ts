@@ -3,6 +3,7 @@
 // and flags.
 import { RaftNode } from '@corral/raft';
 import type { Entry, MembershipChange, Message, NodeId, SoftState } from '@corral/raft';
+import { MemberRecorder } from '@corral/raft/trace';
 import { alreadyBootstrappedError } from './common/ids.js';
 import { Applier } from './state/applier.js';
 import type { ApplyListener } from './state/applier.js';
@@ -49,6 +50,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly clusterId: string;
   readonly memberId: NodeId;
   readonly stats: RaftStats;
+  readonly recorder: MemberRecorder;
   readonly transport: Transport;
   onShouldAvoidChange: (() => void) | undefined;
   readonly #options: EtcdServerOptions;
@@ -130,6 +132,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const state = { hardState, entries, snapshot: snapshot?.meta };
     const core = options.makeCore?.(config, state) ?? new RaftNode(config, state);
     this.#core = core;
+    this.recorder = new MemberRecorder(core, state, clock);
     const leadership = new LeaderTracker({ self, clock, logger, soft: core.status() });
     this.#leadership = leadership;
     const transport = options.makeTransport(this);
@@ -230,6 +233,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       core,
       transport,
       stats: this.stats,
+      recorder: this.recorder,
       applier,
       snapshotter: this.#snapshotter,
       saveOverdueMs: timing.saveOverdueMs,

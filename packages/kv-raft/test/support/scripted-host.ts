@@ -110,6 +110,7 @@ export class ScriptedHost {
         send: (messages) => messages.length > 0 && record(`send ${formatKinds(messages)}`),
       },
       stats: { onSend: () => undefined },
+      recorder: { received: () => undefined, readied: () => undefined, saved: () => undefined },
       applier: state,
       snapshotter: {
         onInstalled: (index, bytes) => record(`snapshot ${index} has ${bytes} bytes`),

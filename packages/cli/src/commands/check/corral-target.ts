@@ -12,6 +12,7 @@ import {
   requireFreshBuild,
   runCheck,
   runDefaultCheck,
+  saveRaftTrace,
   withSmallSnapshots,
   writeLogs,
 } from '@corral/cluster/check';
@@ -144,6 +145,7 @@ export async function createCorralTarget(
       writeLogs(dir, cluster, environment).catch((error: unknown) =>
         printErr(context, `warning: cannot save the logs of etcd: ${errorMessage(error)}\n`),
       ),
+    saveRaftTrace: (dir) => saveRaftTrace(cluster, dir),
     async close() {
       if (isFresh) await cluster.down();
     },

@@ -95,6 +95,7 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
       earlierRuns.push(outcome.facts);
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
       let saved = save(runDir, outcome);
+      const raftTrace = exitCode === 0 ? undefined : await target.saveRaftTrace?.(runDir);
       await target.writeLogs?.(runDir);
       if (!isLast) {
         moveProgramLogs(dir, runDir);
@@ -115,7 +116,8 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
         saved = save(dir, { ...outcome, facts }, replay);
       }
       const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
-      await printVerdict(saved, shownDir, format, context, flags);
+      const raftPage = raftTrace?.replace(dir, () => shownDir);
+      await printVerdict({ ...saved, raftPage }, shownDir, format, context, flags);
       return signal.aborted && exitCode !== 9 ? 130 : exitCode;
     } finally {
       progress.close();
@@ -155,7 +157,7 @@ export async function runCheckReport(
 }
 
 async function printVerdict(
-  { report, page }: SavedReport,
+  { report, page, raftPage }: SavedReport & { readonly raftPage?: string | undefined },
   dir: string,
   format: ResultFormat,
   context: Context,
@@ -163,8 +165,8 @@ async function printVerdict(
 ): Promise<void> {
   const pagePath = `${dir}/${page}`;
   if (format === 'table')
-    printOut(context, renderVerdict(report, { dir, pagePath, isVerbose }, context));
-  else await printObject(context, format, toVerdictJson(report, pagePath));
+    printOut(context, renderVerdict(report, { dir, pagePath, raftPage, isVerbose }, context));
+  else await printObject(context, format, { ...toVerdictJson(report, pagePath), raftPage });
 }
 
 /** Parses `--workload` and `--api`. A workload that needs the v3 API implies `--api v3`. */

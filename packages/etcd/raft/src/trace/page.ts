@@ -28,9 +28,10 @@ In the steps, 2/3 is the entry at index 2 from term 3.
 A member's line is orange while it leads, and blue while it campaigns.
 Only messages that arrived have an arrow. Click a step, and then use the arrow keys.</small></p>`;
 
-export function renderTracePage(trace: Trace): string {
-  const { source, violation } = trace;
-  const steps = listSteps(trace);
+/** `milestonesMax` is the number of faults and changes of role that a long trace keeps. */
+export function renderTracePage(trace: Trace, milestonesMax?: number): string {
+  const { source, violation, live } = trace;
+  const steps = listSteps(trace, undefined, milestonesMax);
   const names = steps.flatMap(({ event, states }) => [event.node ?? [], [...states.keys()]].flat());
   const nodes = [...new Set(names)].sort();
   const title = escape(violation === undefined ? 'Raft trace' : `Violated: ${violation.invariant}`);
@@ -39,10 +40,11 @@ export function renderTracePage(trace: Trace): string {
     const isLast = i === steps.length - 1;
     const commitMark = commitsIndex ? `<mark>entry ${violation?.index} is committed</mark> ` : '';
     const violationMark = isLast && violation !== undefined ? '<mark>violation</mark> ' : '';
+    const time = live === undefined ? '' : `<time>${formatTime(event.atMs, trace)}</time> `;
     return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${isLast ? ' checked' : ''}><small>${i + 1}</small>
-${commitMark}${violationMark}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
+${time}${commitMark}${violationMark}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
   });
-  const panels = steps.map((step, i) => renderPanel(step, i, violation?.index));
+  const panels = steps.map((step, i) => renderPanel(step, i, trace));
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=1100"><title>${title}</title>
 <style>${style}\n${rules.join('\n')}</style>
@@ -74,13 +76,14 @@ function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string
   return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length - 0.5)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
 }
 
-function renderPanel({ event, text, effects, states }: Step, row: number, marked?: number): string {
+function renderPanel({ event, text, effects, states }: Step, row: number, trace: Trace): string {
+  const marked = trace.violation?.index;
   const logs = [...states.values()].map(({ log }) => log.map(({ index }) => index));
   const tailLength = new Set(logs.flat()).size > logColumnsMax ? 3 : logColumnsMax;
-  const shown = logs.flatMap((log) =>
+  const visibleIndexes = logs.flatMap((log) =>
     log.filter((index, i) => i >= log.length - tailLength || index === marked),
   );
-  const indexes = [...new Set(shown)].sort((a, b) => a - b);
+  const indexes = [...new Set(visibleIndexes)].sort((a, b) => a - b);
   const members = [...states].map(([node, state]) => {
     const { role, term, vote = '–', commit, stableIndex } = state;
     const fields = [node, role, term, vote, commit, stableIndex].map(
@@ -89,11 +92,14 @@ function renderPanel({ event, text, effects, states }: Step, row: number, marked
     const entries = indexes.map((index) => renderEntry(state, index, index === marked));
     return `<tr>${fields.join('')}${entries.join('')}</tr>`;
   });
+  for (const [node, reason] of Object.entries(trace.live?.absent ?? {})) {
+    const cell = `<td class="bad" colspan="${5 + indexes.length}">${escape(reason)}: its events are unavailable</td>`;
+    members.push(`<tr><td>${escape(node)}</td>${cell}</tr>`);
+  }
   const headings = ['', 'role', 'term', 'vote', 'commit', 'saved', ...indexes].map(
     (heading) => `<th>${escape(heading)}</th>`,
   );
-  const time =
-    event.atMs === undefined ? '' : ` <time>at ${(event.atMs / 1000).toFixed(4)} s</time>`;
+  const time = event.atMs === undefined ? '' : ` <time>at ${formatTime(event.atMs, trace)}</time>`;
   const sends = event.sent.map((message) => `to ${message.peer}: ${message.text}`);
   const lines = [`${event.node ?? ''} ${text}`, effects, ...sends];
   return `<section id="p${row}"><h2>The logs after step ${row + 1}${time}</h2>
@@ -110,6 +116,11 @@ function renderEntry(state: MemberState, index: number, isMarked: boolean): stri
   }
   const color = `background: hsl(${(entry.term * 67) % 360} 70% 85%)`;
   return `<td class="entry${index <= commit ? ' committed' : ''}${mark}" style="${color}">${escape(entry.term)}<small>${escape(entry.change ?? '')}</small></td>`;
+}
+
+function formatTime(atMs: number | undefined = 0, { live }: Trace): string {
+  if (live === undefined) return `${(atMs / 1000).toFixed(4)} s`;
+  return new Date(atMs).toISOString().slice(11, -1);
 }
 
 function escape(value: string | number): string {

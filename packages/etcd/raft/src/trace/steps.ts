@@ -20,7 +20,11 @@ export type Step = {
 /** A trace that is cut keeps this many events for each reason that an event can matter. */
 const keptMax = 12;
 
-export function listSteps({ events, violation }: Trace, uncutMax = 80): readonly Step[] {
+export function listSteps(
+  { events, violation }: Trace,
+  uncutMax = 80,
+  milestonesMax = keptMax,
+): readonly Step[] {
   const index = violation?.index ?? Infinity;
   const senders = new Map<string, TraceEvent>();
   const steps: Step[] = [];
@@ -55,8 +59,12 @@ export function listSteps({ events, violation }: Trace, uncutMax = 80): readonly
   const requests = steps.filter(({ event }) => event.node !== undefined && !states.has(event.node));
   const culprit = (steps.at(-1)?.sender ?? steps.at(-1)?.event)?.node;
   const culpritSteps = steps.filter(({ event }) => event.node === culprit).slice(-6);
-  const groups = [milestones, indexChanges, changes, requests, culpritSteps, steps.slice(-5)];
-  const kept = groups.flatMap((group) => group.slice(-keptMax));
+  const deletions = changes.filter(({ effects }) => effects.includes('deletes'));
+  const groups = [indexChanges, changes, deletions, requests, culpritSteps, steps.slice(-5)];
+  const kept = [
+    ...milestones.slice(-milestonesMax),
+    ...groups.flatMap((group) => group.slice(-keptMax)),
+  ];
   const keptEvents = new Set(kept.flatMap(({ event, sender }) => [event, sender]));
   return steps.filter(({ event }) => keptEvents.has(event));
 }

@@ -9,6 +9,11 @@ export type Trace = {
   readonly events: readonly TraceEvent[];
   /** The violation that the last event caused, if any. */
   readonly violation?: TraceViolation;
+  /**
+   * Set for the trace of a running cluster, whose times are milliseconds since the Unix epoch. `absent`
+   * has the reason for each member whose events could not be collected, such as "paused".
+   */
+  readonly live?: { readonly absent: Readonly<Record<string, string>> };
 };
 
 type TraceViolation = {

@@ -1,7 +1,8 @@
 // Adds evidence to the error of a failed vitest test.
-import { appendToError, locateTestResults, trackWorkloads } from '@corral/check/vitest';
+import { appendToError, locateTestResults, openTestResults, trackWorkloads } from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
 import type { Cluster } from '../client/cluster.js';
+import { saveRaftTrace } from '../client/raft-trace.js';
 import type { Environment } from '../model/runtime/provider.js';
 import {
   keepCluster,
@@ -13,7 +14,7 @@ import { testHome } from './test-home.js';
 
 /**
  * Call this before a test, and call the returned function after it. If the test has failed, or the fixture is
- * about to fail it with `fixtureError`, that function saves the workloads' histories and the cluster's logs,
+ * about to fail it with `fixtureError`, that function saves the workloads' histories, the Raft trace and the logs,
  * and adds their paths to the error. With CORRAL_KEEP_ON_FAILURE, it also keeps the cluster, and then returns
  * true. The caller must neither remove nor reuse a kept cluster.
  */
@@ -31,7 +32,9 @@ export function createEvidenceSaver(
     if (error === undefined) return false;
     await workloads.save(fixtureError);
     const { dir } = locateTestResults(task.file.filepath, task);
+    const tracePath = await saveRaftTrace(cluster, openTestResults(task).dir);
     appendToError(error, `\n  ${await saveTestLogs(cluster, dir, environment)}`);
+    if (tracePath !== undefined) appendToError(error, `\n  raft trace ${tracePath}`);
     // With `test.fails`, an error means that the test passes.
     const commands = shouldKeep && task.fails !== true ? keepCluster(testHome, cluster.name) : '';
     appendToError(error, commands);

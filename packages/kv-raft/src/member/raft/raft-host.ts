@@ -19,6 +19,7 @@ import type {
   SnapshotMeta,
   SoftState,
 } from '@corral/raft';
+import type { MemberRecorder } from '@corral/raft/trace';
 import type { Applier } from '../state/applier.js';
 import { entryOverheadBytes } from '../common/limits.js';
 import type { RaftStats } from './raft-stats.js';
@@ -72,6 +73,7 @@ type RaftHostOptions = {
   readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'stats' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
+  readonly recorder: Pick<MemberRecorder, 'received' | 'readied' | 'saved'>;
   readonly applier: HostApplier;
   readonly snapshotter: Pick<Snapshotter, 'onInstalled' | 'maybeStart'>;
   readonly clock: Clock;
@@ -204,7 +206,10 @@ export class RaftHost {
   }
 
   step(message: Message): void {
-    this.#guard(() => this.#options.core.step(message));
+    this.#guard(() => {
+      this.#options.core.step(message);
+      this.#options.recorder.received(message);
+    });
     if (this.#options.core.hasReady()) this.schedule();
   }
 
@@ -288,7 +293,8 @@ export class RaftHost {
    * for the disk write are sent later, by `#onSaved`.
    */
   #handleReady(ready: Ready): void {
-    const { listener } = this.#options;
+    const { listener, recorder } = this.#options;
+    recorder.readied(ready);
     listener.onNewEntries(ready.entries);
     if (ready.soft !== undefined) listener.onSoftState(ready.soft);
     this.#send(ready.messages);
@@ -367,6 +373,7 @@ export class RaftHost {
       if (!this.#isBlocked) this.#saveQueue.flush();
       this.#isBlocked = false;
       this.#options.core.saved(readyNumber);
+      this.#options.recorder.saved(readyNumber, messages);
       this.#send(messages);
     });
     this.schedule();

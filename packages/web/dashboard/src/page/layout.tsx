@@ -11,6 +11,7 @@ import { DiscoveryPanel } from './panels/discovery.js';
 import { KeysPanel } from './panels/keys/keys-panel.js';
 import { LocksPanel } from './panels/locks.js';
 import { LogsPanel } from './panels/logs/logs.js';
+import { RaftPanel } from './panels/raft.js';
 import { UnitsPanel } from './panels/units/units.js';
 import { VerdictBanner } from './verdict/verdict.js';
 
@@ -27,6 +28,7 @@ const views: readonly View[] = [
   overview,
   { hash: 'keys', title: 'Keys', Content: KeysPanel },
   { hash: 'logs', title: 'Logs', Content: LogsPanel },
+  { hash: 'raft', title: 'Raft', Content: RaftPanel },
   { hash: 'units', title: 'Units', Content: UnitsPanel },
   { hash: 'locks', title: 'Locks', Content: LocksPanel },
   { hash: 'discovery', title: 'Discovery', Content: DiscoveryPanel },

@@ -65,6 +65,9 @@ const paths: Readonly<Record<string, Operation>> = {
   '/metrics': {
     get: operation('Get the Prometheus metrics of all nodes', content('text/plain', text)),
   },
+  '/raft': {
+    get: operation("Get the page of the members' Raft events", content('text/html', text)),
+  },
   '/api/v1/openapi.json': { get: operation('Get this OpenAPI document', json({ type: 'object' })) },
   '/api/v1/status': {
     get: operation('Get the cluster status and the active faults', json(ref('Standing'))),

@@ -16,6 +16,7 @@ import { statusRoutes } from './status.js';
 import { openapiRoutes } from './openapi.js';
 import { actionRoutes } from './actions.js';
 import { panelRoutes } from './panels.js';
+import { raftRoutes } from './raft.js';
 import { bodyBytesMax } from './errors.js';
 import type { ClusterSource } from './cluster-source.js';
 
@@ -93,6 +94,7 @@ export function createDashboardServer(
       logRoutes(scope, { source, clock, environment });
       panelRoutes(scope, source, clock);
       metricRoutes(scope, source);
+      raftRoutes(scope, source);
       openapiRoutes(scope, token);
       scope.register(validatorRoutes, { prefix: '/cloud-config' });
       done();

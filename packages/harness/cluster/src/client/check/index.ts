@@ -4,6 +4,7 @@ export { checkBeforeBoot, describeCrashes, runCheck, writeLogs, writeUnitLogs } 
 export { runDefaultCheck } from './default-check.js';
 export type { DefaultCheckOptions } from './default-check.js';
 export { addClusterSecrets, addSpecSecrets } from '../cluster-secrets.js';
+export { saveRaftTrace } from '../raft-trace.js';
 export { requireFixedPortsUnused } from '../services/fixed-ports.js';
 export { openService } from '../services/checked-service.js';
 export { requireComposeServices } from '../services/compose-targets.js';
