@@ -14,26 +14,29 @@ export function mergeEvents(
 ): readonly TraceEvent[] {
   const queues = lists.map((events) => events.map((event) => withNames(event, names)));
   const merged: TraceEvent[] = [];
+  const sendTimes = new Map<string, number>();
+  /** Returns the queue that has yet to send the message that `event` receives. */
+  const findSender = ({ node, received, atMs = 0 }: TraceEvent): TraceEvent[] | undefined => {
+    const sentAtMs = sendTimes.get(`${received?.peer} ${node} ${received?.text}`) ?? -Infinity;
+    if (received === undefined || sentAtMs > atMs - clockErrorMaxMs) return undefined;
+    const queue = queues.find(([first]) => first?.node === received.peer);
+    for (const { sent, atMs: laterMs = 0 } of queue ?? []) {
+      if (laterMs > atMs + clockErrorMaxMs) break;
+      if (sent.some(({ peer, text }) => peer === node && text === received.text)) return queue;
+    }
+    return undefined;
+  };
   for (;;) {
-    const open = queues
-      .filter(({ length }) => length > 0)
-      .sort(([a], [b]) => (a?.atMs ?? 0) - (b?.atMs ?? 0));
-    const next = (open.find(([event]) => event && !awaitsSend(event, open)) ?? open[0])?.shift();
+    let [queue] = queues.sort(([a], [b]) => (a?.atMs ?? Infinity) - (b?.atMs ?? Infinity));
+    // The sender may be waiting for a message too. Equal messages can make that chain a cycle.
+    for (let hops = 0; hops < queues.length && queue?.[0] !== undefined; hops += 1)
+      queue = findSender(queue[0]) ?? queue;
+    const next = queue?.shift();
     if (next === undefined) return merged;
     merged.push(next);
+    for (const { peer, text } of next.sent)
+      sendTimes.set(`${next.node} ${peer} ${text}`, next.atMs ?? 0);
   }
-}
-
-function awaitsSend(
-  { node, received, atMs = 0 }: TraceEvent,
-  queues: readonly (readonly TraceEvent[])[],
-): boolean {
-  if (received === undefined) return false;
-  for (const event of queues.find(([first]) => first?.node === received.peer) ?? []) {
-    if ((event.atMs ?? 0) > atMs + clockErrorMaxMs) break;
-    if (event.sent.some(({ peer, text }) => peer === node && text === received.text)) return true;
-  }
-  return false;
 }
 
 function withNames(event: TraceEvent, names: ReadonlyMap<string | null, string>): TraceEvent {

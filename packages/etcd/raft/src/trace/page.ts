@@ -11,10 +11,11 @@ body { margin: 16px 20px; font: 14px/1.4 system-ui, sans-serif; color: #1c2430; 
 h1 { margin: 0; font-size: 20px } h2 { margin: 0 0 8px; font-size: 15px } p { margin: 4px 0 }
 small, th, time { color: #566173; font-weight: 400 } .bad { color: #b3141c } .detail { white-space: pre-wrap }
 main { display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 20px; margin-top: 12px; align-items: start }
-#steps { position: relative } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
-label { display: block; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; text-overflow: ellipsis; cursor: pointer }
-label small { display: inline-block; width: 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
-input { position: absolute; opacity: 0 } mark { padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
+#steps { position: relative; padding-bottom: 40px } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
+label { display: flex; gap: 4px; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; cursor: pointer }
+label span, label b { overflow: hidden; text-overflow: ellipsis } label span { min-width: 2.5ch; flex-shrink: 1000 }
+label small { flex: 0 0 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
+input { position: absolute; opacity: 0 } mark { align-self: center; line-height: 1.4; padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
 line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none }
 .lane.leader { stroke: #e59a00; stroke-width: 7 } .lane.candidate, .lane.preCandidate { stroke: #6c9be8; stroke-width: 4 }
 aside { position: sticky; top: 12px; width: min-content; min-width: 380px; padding: 12px; border: 1px solid #c5ccd8; border-radius: 6px }
@@ -42,7 +43,7 @@ export function renderTracePage(trace: Trace, milestonesMax?: number): string {
     const violationMark = isLast && violation !== undefined ? '<mark>violation</mark> ' : '';
     const time = live === undefined ? '' : `<time>${formatTime(event.atMs, trace)}</time> `;
     return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${isLast ? ' checked' : ''}><small>${i + 1}</small>
-${time}${commitMark}${violationMark}${escape(event.node ?? '')} ${escape(text)} <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
+${time}${commitMark}${violationMark}<span>${escape(event.node ?? '')} ${escape(text)}</span> <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
   });
   const panels = steps.map((step, i) => renderPanel(step, i, trace));
   return `<!doctype html>
@@ -58,7 +59,9 @@ ${time}${commitMark}${violationMark}${escape(event.node ?? '')} ${escape(text)} 
 function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string {
   const x = (node = ''): number => (nodes.indexOf(node) + 0.5) * laneWidth;
   const y = (row: number): number => (row + 1.5) * rowHeight;
-  const heads = nodes.map((node) => `<text x="${x(node)}" y="16">${escape(node)}</text>`);
+  const heads = [16, y(steps.length) + 16].flatMap((top) =>
+    nodes.map((node) => `<text x="${x(node)}" y="${top}">${escape(node)}</text>`),
+  );
   const lanes = steps.flatMap(({ states }, row) =>
     nodes.map((node) => {
       const role = escape(states.get(node)?.role ?? '');
@@ -73,7 +76,7 @@ function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string
   });
   const tip =
     '<marker id="tip" markerWidth="9" markerHeight="8" refX="12" refY="4" orient="auto"><path d="M0 0 9 4 0 8z" fill="#34435a"/></marker>';
-  return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length - 0.5)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
+  return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length + 1)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
 }
 
 function renderPanel({ event, text, effects, states }: Step, row: number, trace: Trace): string {

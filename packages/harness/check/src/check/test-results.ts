@@ -17,7 +17,7 @@ import type { CheckResult } from '../report/report.js';
  * Matches the files that this module and the test's cluster monitor write. Any other file belongs to the
  * user, and is never removed.
  */
-const ownFilePattern = /^(timeline\.html|(history|events)\.ndjson|repro\.sh|members\.log)$/;
+const ownFilePattern = /^((timeline|raft)\.html|(history|events)\.ndjson|repro\.sh|members\.log)$/;
 const ownDirPattern = /^((report|attempt|workload)-\d+|v[23]-client|events)$/;
 
 const headlineLengthMax = 500;

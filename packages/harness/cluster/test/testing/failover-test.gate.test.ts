@@ -1,5 +1,5 @@
 // Runs failover tests that must fail in a vitest of their own, and checks what that reports.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runStoryBeforeAll } from './run-story.js';
@@ -35,6 +35,12 @@ describe('failoverTest', () => {
     const [, path = ''] = /unit logs {2}(.*)/.exec(findResult(title).message) ?? [];
 
     expect(existsSync(join(dir, path, 'nodes/n1/etcd2.service.log'))).toBe(true);
+  });
+
+  it.each(['wrong value', 'lost write'])('saves the Raft trace after a %s', (title) => {
+    const [, path = ''] = /raft trace (.*)/.exec(findResult(title).message) ?? [];
+
+    expect(readFileSync(join(dir, path), 'utf8')).toContain('<td>n1</td><td>leader</td>');
   });
 
   it('reuses a cluster in another variant of the test function', () => {

@@ -1,0 +1,153 @@
+// Tests a running member's record of events, and the merging of several records.
+import { describe, expect, it } from 'vitest';
+import { RaftNode, defaultConfig } from '../src/index.js';
+import type { Entry, Message } from '../src/index.js';
+import { MemberRecorder, formatSteps, mergeEvents, renderTracePage } from '../src/trace/index.js';
+import type { TraceEvent } from '../src/trace/index.js';
+
+const secret = Uint8Array.from('secret', (character) => character.charCodeAt(0));
+
+/** Hosts the follower "a", whose disk is instantaneous. */
+function startFollower() {
+  const recovered = {
+    hardState: { term: 1, vote: undefined, commit: 1 },
+    snapshot: { index: 1, term: 1, voters: ['a', 'b', 'c'] },
+    entries: [],
+  };
+  const core = new RaftNode({ ...defaultConfig, id: 'a', random: { next: () => 0 } }, recovered);
+  const recorder = new MemberRecorder(core, recovered, { now: () => 5, wallTime: () => 1_000 });
+  const receive = (...messages: Message[]): void => {
+    for (const message of messages) {
+      core.step(message);
+      recorder.received(message);
+    }
+    while (core.hasReady()) {
+      const ready = core.ready();
+      recorder.readied(ready);
+      core.saved(ready.number);
+      recorder.saved(ready.number, ready.messagesAfterSave);
+    }
+  };
+  const describeSteps = (uncutMax = Infinity): string =>
+    formatSteps({ source: '', ...recorder.read() }, uncutMax).join('\n');
+  return { recorder, receive, describeSteps };
+}
+
+function append(term: number, [prevIndex, prevTerm]: [number, number], count = 1): Message {
+  const entries = Array.from({ length: count }, (_, i): Entry => {
+    return { index: prevIndex + 1 + i, term, kind: 'command', data: secret, change: undefined };
+  });
+  const from = term === 2 ? 'b' : 'c';
+  return { kind: 'append', from, to: 'a', term, prevIndex, prevTerm, entries, commit: 1 };
+}
+
+const heartbeat: Message = {
+  kind: 'heartbeat',
+  from: 'c',
+  to: 'a',
+  term: 3,
+  commit: 1,
+  readRound: 0,
+};
+
+describe('MemberRecorder', () => {
+  it('records the messages and the log, with wall times', () => {
+    const { recorder, receive } = startFollower();
+
+    receive(append(2, [1, 1], 2));
+
+    const log = [2, 3].map((index) => ({ index, term: 2 }));
+    expect(recorder.read().events).toMatchObject([
+      { node: 'a', atMs: 1_000, notes: ['starts'] },
+      {
+        received: { peer: 'b', text: 'append term 2 after 1/1 [2/2 3/2] commit 1' },
+        state: { role: 'follower', term: 2, stableIndex: 1, log },
+      },
+      { sent: [{ peer: 'b', text: 'accepted term 2 up to 3' }], state: { stableIndex: 3 } },
+    ]);
+  });
+
+  it('attributes a replacement to its append, also if the new entries fill the end of the log', () => {
+    const { receive, describeSteps } = startFollower();
+    receive(append(2, [1, 1], 2));
+
+    receive(append(3, [1, 1], 100), heartbeat);
+
+    expect(describeSteps()).toMatch(
+      /\[2\/3 … 101\/3\].*from index 2 .*deletes 2\/2 3\/2, appends 2\/3/,
+    );
+  });
+
+  it('stays bounded under writes, and keeps a replacement, also in a cut trace', () => {
+    const { recorder, receive, describeSteps } = startFollower();
+    receive(append(2, [1, 1], 2));
+    receive(append(3, [1, 1]));
+
+    for (let index = 2; index < 5_000; index += 1) receive(append(3, [index, 3]));
+
+    expect(recorder.read().events.length).toBeLessThan(200);
+    expect(describeSteps(80)).toContain('deletes 2/2 3/2');
+    expect(describeSteps()).toContain('(events that are no longer recorded)');
+  });
+
+  it('does not let heartbeats evict writes', () => {
+    const { receive, describeSteps } = startFollower();
+    receive(append(3, [1, 1]));
+    for (let index = 2; index < 30; index += 1) receive(append(3, [index, 3]));
+
+    for (let i = 0; i < 5_000; i += 1) receive(heartbeat);
+
+    expect(describeSteps()).toContain('after 29/3 [30/3]');
+  });
+
+  it('keeps no reference to a received append or its entries', () => {
+    const { recorder, receive } = startFollower();
+    const message = append(2, [1, 1]);
+    receive(message);
+    const events = recorder.read();
+
+    if (message.kind === 'append') Object.assign(message.entries[0] ?? {}, { term: 99 });
+
+    expect(recorder.read()).toEqual(events);
+  });
+});
+
+describe('mergeEvents', () => {
+  const event = (node: string | undefined, atMs: number, rest = {}): TraceEvent => {
+    return { node, atMs, notes: [], sent: [], ...rest };
+  };
+  const sends = (peer: string) => ({ sent: [{ peer, text: 'hello' }] });
+  const receives = (peer: string) => ({ received: { peer, text: 'hello' } });
+  const mergeTimes = (...lists: TraceEvent[][]) =>
+    mergeEvents(lists, new Map()).map(({ atMs }) => atMs);
+
+  it('puts a message before its arrival, although the clocks disagree', () => {
+    expect(
+      mergeTimes([event('a', 1, receives('b'))], [event('b', 2), event('b', 3, sends('a'))]),
+    ).toEqual([2, 3, 1]);
+  });
+
+  it('keeps the order of time if messages repeat', () => {
+    const a = [event('a', 1, sends('b')), event('a', 4, receives('b')), event('a', 5, sends('b'))];
+    const b = [event('b', 2, receives('a')), event('b', 3, sends('a')), event('b', 6, sends('a'))];
+
+    expect(mergeTimes(a, b, [event(undefined, 900)])).toEqual([1, 2, 3, 4, 5, 6, 900]);
+  });
+
+  it('replaces member IDs with node names', () => {
+    const events = [event('a', 1, { ...receives('b'), ...sends('b'), state: { vote: 'b' } })];
+
+    expect(mergeEvents([events], new Map(Object.entries({ a: 'n1', b: 'n2' })))).toMatchObject([
+      { node: 'n1', ...receives('n2'), ...sends('n2'), state: { vote: 'n2' } },
+    ]);
+  });
+});
+
+it('shows wall times and absent members on the page of a running cluster', () => {
+  const { events } = startFollower().recorder.read();
+
+  const page = renderTracePage({ source: '', events, live: { absent: { n2: '<paused>' } } });
+
+  expect(page).toContain('<time>00:00:01.000</time>');
+  expect(page).toMatch(/<td>n2<\/td><td[^>]*>&#60;paused&#62;: its events are unavailable/);
+});
