@@ -91,7 +91,7 @@ export class MemberRecorder {
     if (mustSync || soft !== undefined || commit !== this.#state.commit)
       this.#state = { role, term, vote, commit, firstIndex, lastIndex, stableIndex, termStarts };
     event.after = this.#state;
-    event.sent = messages.map(withoutData);
+    if (messages.length > 0) event.sent = messages.map(withoutData);
     this.#store(event, soft !== undefined || event.note !== undefined);
   }
 
@@ -103,7 +103,7 @@ export class MemberRecorder {
       stableIndex = this.#unsaved.shift()?.index ?? stableIndex;
     if (stableIndex !== this.#state.stableIndex) this.#state = { ...this.#state, stableIndex };
     event.after = this.#state;
-    event.sent = messages.map(withoutData);
+    if (messages.length > 0) event.sent = messages.map(withoutData);
     this.#store(event, false);
   }
 
@@ -186,11 +186,17 @@ function isHeartbeat({ kind }: Message): boolean {
 /** Replaces the entries of an append with just enough positions to format it, so that their data can be freed. */
 function withoutData(message: Message): Message {
   if (message.kind !== 'append' || message.entries.length === 0) return message;
-  const { entries: all } = message;
+  const { from, to, term, prevIndex, prevTerm, commit, entries: all } = message;
   const entries = (all.length > 5 ? [...all.slice(0, 4), ...all.slice(-1)] : all).map(
-    ({ index, term, kind }): Entry => ({ index, term, kind, data: noData, change: undefined }),
+    (entry): Entry => ({
+      index: entry.index,
+      term: entry.term,
+      kind: entry.kind,
+      data: noData,
+      change: undefined,
+    }),
   );
-  return { ...message, entries };
+  return { kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit };
 }
 
 function addTermStarts(
