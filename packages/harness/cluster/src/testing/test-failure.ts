@@ -1,5 +1,10 @@
 // Adds evidence to the error of a failed vitest test.
-import { appendToError, locateTestResults, openTestResults, trackWorkloads } from '@corral/check/vitest';
+import {
+  appendToError,
+  locateTestResults,
+  openTestResults,
+  trackWorkloads,
+} from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
 import type { Cluster } from '../client/cluster.js';
 import { saveRaftTrace } from '../client/raft-trace.js';

@@ -39,7 +39,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('the Raft view in a browser', (
   });
 
   const findRow = (node: string) =>
-    page.frameLocator('iframe.current').locator(`section:visible tr:has(td:first-child:text-is("${node}"))`);
+    page
+      .frameLocator('iframe.current')
+      .locator(`section:visible tr:has(td:first-child:text-is("${node}"))`);
   const put = (url: string | undefined, signal: AbortSignal | null = null) =>
     fetch(`${url}/v2/keys/hidden-key?value=hidden-value`, { method: 'PUT', signal });
 
