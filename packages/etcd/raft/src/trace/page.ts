@@ -13,7 +13,7 @@ small, th, time { color: #566173; font-weight: 400 } .bad { color: #b3141c } .de
 main { display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 20px; margin-top: 12px; align-items: start }
 #steps { position: relative; padding-bottom: 40px } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
 label { display: flex; gap: 4px; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; cursor: pointer }
-label span, label b { overflow: hidden; text-overflow: ellipsis } label span { min-width: 2.5ch; flex-shrink: 1000 }
+label span { overflow: hidden; text-overflow: ellipsis; min-width: 4ch }
 label small { flex: 0 0 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
 input { position: absolute; opacity: 0 } mark { align-self: center; line-height: 1.4; padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
 line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none }
