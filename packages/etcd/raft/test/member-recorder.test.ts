@@ -78,6 +78,15 @@ describe('MemberRecorder', () => {
     );
   });
 
+  it('reports no append for old entries that return to the end of a shortened log', () => {
+    const { receive, describeSteps } = startFollower();
+    receive(append(2, [1, 1], 20));
+
+    receive(append(3, [18, 2]));
+
+    expect(describeSteps()).toContain('deletes 19/2 20/2 21/2, appends 19/3\n');
+  });
+
   it('stays bounded under writes, and keeps a replacement, also in a cut trace', () => {
     const { recorder, receive, describeSteps } = startFollower();
     receive(append(2, [1, 1], 2));
