@@ -97,7 +97,11 @@ function describeChange(before: MemberState, after: MemberState): string {
         entry.index >= (log[0]?.index ?? after.firstIndex) &&
         termAt(after, entry.index) !== entry.term,
     ),
-    appends: log.filter((entry) => termAt(before, entry.index) !== entry.term),
+    // A state has only the end of the log, so older entries reappear when the log gets shorter.
+    appends: log.filter(
+      (entry) =>
+        entry.index >= (before.log[0]?.index ?? 0) && termAt(before, entry.index) !== entry.term,
+    ),
     commits: log.filter(({ index }) => index > before.commit && index <= commit),
   };
   for (const [verb, entries] of Object.entries(lists)) {
