@@ -14,7 +14,7 @@ export const cleanCount = 500;
 export const windowCount = 1_000;
 
 const blockSize = 10;
-/** A false improvement costs only another window, so it needs little evidence. */
+/** An improvement needs little evidence, because it only delays the verdict by another comparison. */
 const significance = { improvement: 0.2, suspicion: 0.05, proof: 0.01 };
 /** A window with this many failed blocks need not be full, if it is worse than the baseline. */
 const decisiveBlocks = 25;
@@ -53,8 +53,11 @@ export function isWorse(window: Outcomes, baseline: Outcomes): boolean {
   return hasHigherShare(window, baseline) && findPValue(window, baseline) < significance.proof;
 }
 
+/** At a high share nearly every block has a failure, so the shares are compared too. */
 export function hasImproved(window: Outcomes, previous: Outcomes): boolean {
-  return findPValue(previous, window) < significance.improvement;
+  return (
+    hasHigherShare(previous, window) || findPValue(previous, window) < significance.improvement
+  );
 }
 
 /** Whether the window is worse, and not because of a single outage. */

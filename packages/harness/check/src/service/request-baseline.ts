@@ -112,7 +112,7 @@ export class RequestBaseline {
     // These windows have the usual rate, so that the check's own burst cannot cause their failures.
     for (;;) {
       await this.#observe(hasEnded, Math.max(0, deadline - systemClock.now()), signal);
-      // Adjacent windows differ too little to show that a share is falling.
+      // The windows begin a recovery time apart, because adjacent ones differ too little to show a falling share.
       deadline = systemClock.now() + recoveryMs;
       const window = await observeWindow();
       if (hasEnded() || !isLastinglyWorse(window, baseline)) return undefined;

@@ -464,8 +464,6 @@ export class ServiceTarget implements Target {
   }
 
   async #waitForClients(signal: AbortSignal): Promise<readonly string[]> {
-    // At their usual rate, probes would need half a second to show even an instant recovery.
-    for (const workload of this.clients) workload[probe].hurry?.(2 * recoveryWrites);
     const [writeProblems, nodeProblems, streakProblem] = await Promise.all([
       Promise.all(
         this.#workloads.map((workload) =>

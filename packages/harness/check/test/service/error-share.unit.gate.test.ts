@@ -1,7 +1,13 @@
 // Measures by simulation how often the comparison of failed requests raises a false alarm, and how often it misses.
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { endsClean, isComplete, isLastinglyWorse, isWorse } from '../../src/service/error-share.js';
+import {
+  endsClean,
+  hasImproved,
+  isComplete,
+  isLastinglyWorse,
+  isWorse,
+} from '../../src/service/error-share.js';
 import type { Outcomes } from '../../src/service/error-share.js';
 
 /** `share` of the requests fail, in bursts of `burst` requests on average. */
@@ -24,12 +30,16 @@ function simulate(before: Errors, after: Errors, checks: number): number {
   };
   const fails = (): boolean => {
     const baseline = observe(before);
-    const isBad = (test: typeof isWorse): boolean => {
+    let previous = observe(after, baseline);
+    if (endsClean(previous) || !isWorse(previous, baseline)) return false;
+    // The recovery time passes between two windows.
+    while (!endsClean(observe(after))) {
       const window = observe(after, baseline);
-      return !endsClean(window) && test(window, baseline);
-    };
-    // The recovery time passes between the two windows.
-    return isBad(isWorse) && !endsClean(observe(after)) && isBad(isLastinglyWorse);
+      if (endsClean(window) || !isLastinglyWorse(window, baseline)) return false;
+      if (!hasImproved(window, previous)) return true;
+      previous = window;
+    }
+    return false;
   };
   return Array.from({ length: checks }, fails).filter(Boolean).length / checks;
 }
@@ -64,6 +74,13 @@ it('does not call the same share worse if its failures are spread more evenly', 
   const outOfStep = Array.from({ length: 1_000 }, (_, i) => i % 10 < 2);
 
   expect(isWorse(outOfStep, inStep)).toBe(false);
+});
+
+it('sees that a share has fallen although every block still has a failure', () => {
+  const withFailures = (count: number) => Array.from({ length: 300 }, (_, i) => i % 10 < count);
+
+  expect(hasImproved(withFailures(3), withFailures(6))).toBe(true);
+  expect(hasImproved(withFailures(6), withFailures(6))).toBe(false);
 });
 
 it('does not call a single outage lasting', () => {
