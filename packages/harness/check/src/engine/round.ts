@@ -1,7 +1,13 @@
 // Injects and heals the faults of one round in their order, and observes whether they have the intended effect.
-import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
-import { describeDamage } from '../faults.js';
-import type { FaultRecord } from '../faults.js';
+import {
+  ClusterError,
+  KeyedSerialQueue,
+  errorMessage,
+  hasErrorCode,
+  systemClock,
+} from '@corral/kit';
+import { describeDamage, getAffectedNodes } from '../faults.js';
+import type { Fault, FaultRecord } from '../faults.js';
 import type { Gap } from '../report/facts.js';
 import { isProgress, listEndedSince, listSentSince, nameRequests } from '../workload/traffic.js';
 import { eventually, hold } from '../workload/waits.js';
@@ -257,8 +263,7 @@ export class RoundExecution {
       new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, { cause });
     const specs = toFaultSpecs(fault, layout, seed, this.#round.group);
     const misses: unknown[] = [];
-    // The parts of a fault hit together, so that no unit has restarted before the last one is killed.
-    const injections = specs.map(async (spec) => {
+    const injectPart = async (spec: Fault): Promise<void> => {
       try {
         const record = await control.inject(spec, {
           forMs: isInstant(fault) ? 0 : forMs,
@@ -280,7 +285,14 @@ export class RoundExecution {
         if (!hasNoTarget) throw toError(cause);
         misses.push(cause);
       }
-    });
+    };
+    // Parts on one node take turns, because the kill of one unit may restart the next, which then has to be found again.
+    const queue = new KeyedSerialQueue();
+    const nodes = specs.flatMap(getAffectedNodes);
+    const sharesNodes = new Set(nodes).size < nodes.length;
+    const injections = specs.map((spec, i) =>
+      queue.run(sharesNodes ? '' : `${i}`, () => injectPart(spec)),
+    );
     // A failure must wait for the other parts, because they have to be healed.
     await Promise.allSettled(injections);
     await Promise.all(injections);

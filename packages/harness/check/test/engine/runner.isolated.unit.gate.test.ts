@@ -88,6 +88,28 @@ it('injects the parts of a fault at once, and heals a slow part when another fai
   expect(runError?.message).toBe('cannot inject kill-unit w1,w2: no answer');
 });
 
+it('kills the units of one node in turns', async () => {
+  const times: number[] = [];
+  const target = createFakeTarget(
+    {},
+    {
+      inject() {
+        times.push(systemClock.now());
+        return systemClock.sleep(100).then(() => undefined);
+      },
+    },
+  );
+  const nodesByUnit = { 'a.service': ['w1'], 'b.service': ['w1', 'w2'] };
+  const faults = [{ kind: 'kill-unit', nodes: ['w1', 'w2'], atMs: 0 }] as const;
+
+  await run(
+    { ...target, layout: { ...layout, nodesByUnit } },
+    { first: [{ restMs: 0, holdMs: 1_000, faults }] },
+  );
+
+  expect(times).toEqual([0, 100]);
+});
+
 it('says what a round is waiting for', async () => {
   const reasons: unknown[] = [];
 
