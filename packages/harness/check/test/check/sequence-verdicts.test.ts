@@ -1,11 +1,15 @@
 // Tests the verdicts of the aimed sequences with scripted responses. A sequence passes only if its
 // situation arose, and the default schedule lists every other one as not covered.
 import { ClusterError } from '@corral/kit';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { listSequences, toNamedStep } from '../../src/check/default-schedule.js';
 import type { EtcdCluster } from '../../src/check/etcd-target.js';
 import type { CheckedCluster } from '../../src/check/run.js';
-import { readFromDeposedLeader } from '../../src/check/sequences/deposed-leader.js';
+import {
+  deposeLeaderWithLeases,
+  readFromDeposedLeader,
+} from '../../src/check/sequences/deposed-leader.js';
+import { ExpiringLeases } from '../../src/check/sequences/expiring-leases.js';
 import { writeToIsolatedLeader } from '../../src/check/sequences/isolated-leader.js';
 import { readFromLaggingFollower } from '../../src/check/sequences/lagging-follower.js';
 import { loseResponseToWorker } from '../../src/check/sequences/lost-response.js';
@@ -13,6 +17,7 @@ import type {
   Sequence,
   SequenceClient,
   SequenceCluster,
+  SequenceResult,
 } from '../../src/check/sequences/sequence.js';
 import { runRounds } from '../../src/engine/runner.js';
 import { createFakeTarget } from '../support/fake-target.js';
@@ -54,7 +59,7 @@ function createFakes(
   };
   const view = (role: string) => ({
     nodes: [
-      { name: 'n1', role: 'central', raft: { role } },
+      { name: 'n1', role: 'central', raft: { role }, clientUrls: ['http://127.0.0.1:1'] },
       { name: 'w1', role: 'worker' },
     ],
   });
@@ -83,6 +88,23 @@ function createFakes(
     client as unknown as SequenceClient,
   ];
 }
+
+it.for([
+  ['violation', 'violation'],
+  ['passed', 'not-covered'],
+] as const)(
+  'reports the result %s of the leases as %s if the deposed leader has stepped down',
+  async ([kind, expected]) => {
+    using _ = vi.spyOn(ExpiringLeases.prototype, 'start').mockResolvedValue();
+    using __ = vi
+      .spyOn(ExpiringLeases.prototype, 'verify')
+      .mockResolvedValue({ kind, reason: '' } as SequenceResult);
+    const [cluster, client] = createFakes({ stepsDown: 'on resume' });
+    vi.spyOn(cluster.waitFor, 'roles').mockResolvedValue({ leader: 'n1', followers: [] } as never);
+
+    expect((await deposeLeaderWithLeases(cluster, client)).kind).toBe(expected);
+  },
+);
 
 describe.each<[string, Sequence, readonly (readonly [Script, RegExp])[]]>([
   [

@@ -44,7 +44,10 @@ export async function deposeLeaderWithLeases(
       // If the sequence ends early, nothing awaits this promise.
       verification.catch(() => undefined);
     });
-    return result.kind === 'passed' ? ((await verification) ?? result) : result;
+    if (result.kind === 'violation') return result;
+    // The successor's handling of leases is tested even if the reads at the old leader are not.
+    const leaseResult = (await verification) ?? result;
+    return result.kind === 'passed' || leaseResult.kind === 'violation' ? leaseResult : result;
   } finally {
     for (const member of [leaderClient, ...followerClients]) member.close();
   }
