@@ -97,6 +97,33 @@ describe('commands', () => {
   });
 });
 
+describe('the correct core', () => {
+  it.each([
+    ['has many messages in flight', 'cluster n1= n2= n3=\ntick n1 10000\nrun'],
+    [
+      'starts with a term that only one member has entries of',
+      'cluster n1=1,1,2 n2= n3=\ncut n1 n2 n3\ncampaign n2\nrun\npropose n2 x y\nrun',
+    ],
+  ])('violates nothing if it %s', (_, script) => {
+    expect(run(script).trace.violation).toBeUndefined();
+  });
+});
+
+describe('the trace', () => {
+  it.each([
+    ['propose n2 x', /^rejects it: \S+/],
+    ['read n2 1', /^rejects it: \S+/],
+    ['change n2 add n4', /^rejects it: \S+/],
+    ['transfer n1 n9', /^rejects it: \S+/],
+    ['log n1', /^n1 after 1\/1: 2\/2/],
+    ['status n2', /^n2 follower term 2/],
+  ])('has the result of "%s"', (line, result) => {
+    const notes = run(...elected, line).trace.events.flatMap((event) => event.notes);
+
+    expect(notes.at(-1)).toMatch(result);
+  });
+});
+
 describe('invariants', () => {
   const isolatedLeader = [...elected, 'cut n1 n2 n3', 'read n1 1'];
   const confirmAtOnce = (): void => {

@@ -35,7 +35,7 @@ const commandsByUsage: Readonly<Record<string, Command>> = {
     scenario.input(node, 'gets a write from a client', ({ core }) => {
       for (const value of words.slice(1)) {
         const data = new Uint8Array(value.length).map((_, i) => value.charCodeAt(i));
-        printResult(scenario, value, core.propose(data));
+        printResult(scenario, node, value, core.propose(data));
       }
     });
   },
@@ -47,7 +47,7 @@ const commandsByUsage: Readonly<Record<string, Command>> = {
     scenario.input(node, `gets a read from ${via === node ? 'a client' : via}`, (member) => {
       const result = member.core.requestRead(id, via === node ? undefined : via);
       if (result.ok) member.beginRead(id, via, scenario.appliedMax, scenario.queue);
-      else scenario.output?.push(result.reason);
+      else printRejection(scenario, node, result);
     });
     return undefined;
   },
@@ -58,13 +58,13 @@ const commandsByUsage: Readonly<Record<string, Command>> = {
       context: new Uint8Array(0),
     };
     scenario.input(node, `gets a request: ${kind} ${name}`, ({ core }) => {
-      printResult(scenario, 'the change', core.proposeMembership(change));
+      printResult(scenario, node, 'the change', core.proposeMembership(change));
     });
   },
   'transfer NODE NAME'(scenario, { node, peer }) {
     scenario.input(node, `gets a request: transfer to ${peer}`, ({ core }) => {
       const result = core.transferLeadership(peer);
-      if (!result.ok) scenario.output?.push(result.reason);
+      if (!result.ok) printRejection(scenario, node, result);
     });
   },
   'deliver NODE PEER [KIND] [last] [keep] [skip=COUNT]'(scenario, args) {
@@ -142,13 +142,13 @@ const commandsByUsage: Readonly<Record<string, Command>> = {
     for (const id of words.length > 0 ? words : scenario.disks.keys()) {
       const { snapshot, entries } = scenario.disk(id);
       const base = snapshot === undefined ? 'nothing' : `${snapshot.index}/${snapshot.term}`;
-      scenario.output?.push(`${id} after ${base}: ${formatEntries(entries)}`.trimEnd());
+      print(scenario, [`${id} after ${base}: ${formatEntries(entries)}`.trimEnd()]);
     }
   },
   'status [NODE...]'(scenario, { words }) {
     for (const id of words.length > 0 ? words : scenario.disks.keys()) {
       const status = scenario.members.get(id)?.core.status();
-      scenario.output?.push(...(status === undefined ? [`${id} down`] : formatStatus(status)));
+      print(scenario, status === undefined ? [`${id} down`] : formatStatus(status));
     }
   },
 };
@@ -212,6 +212,22 @@ function bootCluster(scenario: Scenario, { options }: Args): undefined {
   }
 }
 
-function printResult(scenario: Scenario, name: string, result: AcceptedProposal | Rejection): void {
-  scenario.output?.push(result.ok ? `${name} is ${result.index}/${result.term}` : result.reason);
+function printResult(
+  scenario: Scenario,
+  id: string,
+  name: string,
+  result: AcceptedProposal | Rejection,
+): void {
+  if (result.ok) scenario.output?.push(`${name} is ${result.index}/${result.term}`);
+  else printRejection(scenario, id, result);
+}
+
+function printRejection({ output, recorder }: Scenario, id: string, { reason }: Rejection): void {
+  output?.push(reason);
+  recorder?.begin(id, `rejects it: ${reason}`);
+}
+
+function print({ output, recorder }: Scenario, lines: readonly string[]): void {
+  output?.push(...lines);
+  for (const line of lines) recorder?.begin(undefined, line);
 }

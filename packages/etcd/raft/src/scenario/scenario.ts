@@ -40,10 +40,10 @@ export class Scenario {
     const toEntry = (term: Term, i: number): Entry => ({ index: i + 2, term, ...fields });
     const entryLists = [...logs.values()].map((log) => log.map(toEntry));
     this.checker.bootedFromSnapshot(snapshot.voters, entryLists);
-    for (const [id, log] of logs) {
-      const hardState = { term: log.at(-1) ?? 1, vote: undefined, commit: 1 };
-      this.add(id, { hardState, snapshot, entries: log.map(toEntry) });
-    }
+    // All members start in the latest term, because a term that has entries must not be won again.
+    const term = Math.max(1, ...logs.values().map((log) => log.at(-1) ?? 1));
+    const hardState = { term, vote: undefined, commit: 1 };
+    for (const [id, log] of logs) this.add(id, { hardState, snapshot, entries: log.map(toEntry) });
   }
 
   add(id: NodeId, state: Recovered): void {
@@ -147,7 +147,7 @@ export class Scenario {
 
   /** Delivers messages until none are in flight. */
   run(): void {
-    for (let steps = 0; steps < stepsMax; steps += 1) {
+    for (let stepsLeft = stepsMax + 10 * this.queue.length; stepsLeft > 0; stepsLeft -= 1) {
       const message = this.queue.shift();
       if (message === undefined) return;
       this.deliver(message);

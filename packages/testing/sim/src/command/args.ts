@@ -75,7 +75,7 @@ Options for scale:
   --members M       Number of members (default: 3)
 
 Options for all commands:
-  --seed N          The random seed
+  --seed N          The random seed, except for run
   -o json           Print the result to stdout as JSON
   -h, --help        Show this help
 
@@ -127,6 +127,7 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
   ).find((name) => kind !== 'seeds' && !shared.includes(name) && Boolean(values[name]));
   if (unsupported !== undefined)
     throw new Error(`--${unsupported} cannot be used with the ${kind} command`);
+  if (kind === 'run' && seed !== undefined) throw new Error('--seed has no effect on a script');
   for (const name of ['workers', 'members'] as const) {
     if (kind === 'scale' || values[name] === undefined) continue;
     throw new Error(`--${name} can only be used with the scale command`);

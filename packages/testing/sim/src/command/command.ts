@@ -1,7 +1,7 @@
 // Runs a corral-sim command. Results go to stdout, and progress goes to stderr.
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import type { Clock } from '@corral/kit';
-import { runScript } from '@corral/raft/scenario';
+import { ScriptError, runScript } from '@corral/raft/scenario';
 import { Violation } from '@corral/raft/testing';
 import { formatSteps } from '@corral/raft/trace';
 import { faultKinds } from '../options/options.js';
@@ -32,6 +32,8 @@ const failuresMax = 10;
 
 /** Returns the exit code. Throws a `ScriptError` for a wrong script, and a system error for an unusable file. */
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
+  // An unusable directory must not be noticed only after a finding.
+  if (command.outDir !== undefined) mkdirSync(command.outDir, { recursive: true });
   if (command.kind === 'scale') return runScale(command, context);
   if (command.kind === 'run') return runFile(command, context);
   if (command.kind === 'search') return runSearch(command, context);
@@ -43,6 +45,8 @@ export async function runCommand(command: Command, context: CommandContext): Pro
 }
 
 function runFile(command: Command, context: CommandContext): number {
+  if (statSync(command.file).isDirectory())
+    throw new ScriptError(`${command.file} is a directory, but run needs the file of a script`);
   const { text, trace, skipped } = runScript(readFileSync(command.file, 'utf8'), command.file);
   for (const line of skipped) context.err(`${line}\n`);
   const { text: explanation, files } = explain(trace, command.outDir);

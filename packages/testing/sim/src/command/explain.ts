@@ -1,5 +1,5 @@
 // Explains a run to the user: the broken guarantee and the steps as text, and the page as a file.
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatSteps, renderTracePage } from '@corral/raft/trace';
@@ -8,7 +8,6 @@ import type { Trace } from '@corral/raft/trace';
 /** Writes the page, and the script if there is one, to `outDir` or else to a new temporary directory. */
 export function explain(trace: Trace, outDir: string | undefined, script?: string) {
   const dir = outDir ?? mkdtempSync(join(tmpdir(), 'corral-sim-'));
-  mkdirSync(dir, { recursive: true });
   const write = (name: string, text: string): string => {
     writeFileSync(join(dir, name), text);
     return join(dir, name);

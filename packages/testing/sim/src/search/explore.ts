@@ -24,14 +24,21 @@ const disturbanceShares = {
 };
 type Disturbance = keyof typeof disturbanceShares;
 
+/** A changed core may reject some combinations of its settings, so a run chooses them up to this often. */
+const bootAttemptsMax = 100;
+
 export function explore(seed: number): { script: string[]; violation: Violation | undefined } {
-  const explorer = new Explorer(seededPrng(seed));
-  try {
-    explorer.run();
-    return { script: explorer.script, violation: explorer.scenario.results.warning };
-  } catch (error) {
-    if (!(error instanceof Violation)) throw error;
-    return { script: explorer.script, violation: error };
+  const prng = seededPrng(seed);
+  for (let attempt = 1; ; attempt += 1) {
+    const explorer = new Explorer(prng);
+    const { script } = explorer;
+    try {
+      explorer.run();
+      return { script, violation: explorer.scenario.results.warning };
+    } catch (error) {
+      if (error instanceof Violation) return { script, violation: error };
+      if (script.length > 1 || attempt === bootAttemptsMax) throw error;
+    }
   }
 }
 

@@ -36,6 +36,7 @@ describe('parseCommand', () => {
 
   it.each([
     ['run', 'specify the script to run: corral-sim run FILE'],
+    ['run a.txt --seed 5', '--seed has no effect on a script'],
     ['run a.txt b.txt', 'unexpected argument "b.txt"'],
     ['search --profile v3', '--profile cannot be used with the search command'],
     ['--seed x', '--seed must be an integer of at least 0, not "x"'],

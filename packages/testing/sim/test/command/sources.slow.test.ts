@@ -77,6 +77,8 @@ it('rejects a wrong script with its file and line', () => {
   const scriptFile = join(repositoryCopy, 'wrong.txt');
   writeFileSync(scriptFile, 'cluster n1=\ncampaign n2\n');
 
+  expect(run('corral-sim', 'run', outDir).stderr).toContain(`${outDir} is a directory`);
+  expect(run('corral-sim', 'search', '--out', scriptFile).stderr).toMatch(/^corral-sim: EEXIST/);
   expect(run('corral-sim', 'run', scriptFile)).toMatchObject({
     status: 2,
     stderr: `corral-sim: ${scriptFile}:2: unknown member n2. Use one of: n1\n`,

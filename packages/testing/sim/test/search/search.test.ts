@@ -1,7 +1,7 @@
 // Tests the search of the Raft core. command/sources.slow.test.ts runs it against edited sources.
-import { RaftNode } from '@corral/raft';
+import { RaftError, RaftNode } from '@corral/raft';
 import type { Message, Ready } from '@corral/raft';
-import { runScript } from '@corral/raft/scenario';
+import { Scenario, runScript } from '@corral/raft/scenario';
 import { formatSteps } from '@corral/raft/trace';
 import { afterEach, expect, it, vi } from 'vitest';
 import { explore } from '../../src/search/explore.js';
@@ -40,6 +40,19 @@ it('writes valid scripts that reach the situations in which bugs hide', () => {
   ];
 
   expect(situations.filter((text) => !steps.some((line) => line.includes(text)))).toEqual([]);
+});
+
+it('chooses other settings if the core rejects their combination', () => {
+  const boot: Scenario['boot'] = Reflect.get(Scenario.prototype, 'boot');
+  vi.spyOn(Scenario.prototype, 'boot').mockImplementation(function (this: Scenario, config, logs) {
+    if (config.checkQuorum === false) throw new RaftError('E_RAFT_CONFIG', 'it needs checkQuorum');
+    boot.call(this, config, logs);
+  });
+
+  const settings = seeds.slice(0, 20).map((seed) => explore(seed).script[0]);
+
+  expect(settings.join()).not.toContain('checkQuorum=off');
+  expect(settings.join()).toContain('preVote=off');
 });
 
 it('finds and reduces a bug that needs a new kind of message', () => {
