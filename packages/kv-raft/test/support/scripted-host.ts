@@ -53,6 +53,8 @@ class FakeState implements HostApplier {
 
 export class ScriptedHost {
   readonly lines: string[] = [];
+  /** The calls to the recorder of Raft events, which are not part of `lines`. */
+  readonly recorderCalls: string[] = [];
   readonly clock = new ManualClock();
   readonly storage = new MemoryStorage(identity, [], makeHardState(0));
   readonly state = new FakeState(this.lines);
@@ -66,7 +68,7 @@ export class ScriptedHost {
   failure: Error | undefined;
 
   constructor() {
-    const { lines, clock, state, storage } = this;
+    const { lines, recorderCalls, clock, state, storage } = this;
     const record = (line: string): void => void lines.push(line);
     this.core = {
       leader: undefined,
@@ -110,7 +112,12 @@ export class ScriptedHost {
         send: (messages) => messages.length > 0 && record(`send ${formatKinds(messages)}`),
       },
       stats: { onSend: () => undefined },
-      recorder: { received: () => undefined, readied: () => undefined, saved: () => undefined },
+      recorder: {
+        received: ({ kind }) => void recorderCalls.push(`received ${kind}`),
+        readied: ({ number }) => void recorderCalls.push(`readied ${number}`),
+        saved: (number, messages) =>
+          void recorderCalls.push(`saved ${number}, sent ${formatKinds(messages)}`),
+      },
       applier: state,
       snapshotter: {
         onInstalled: (index, bytes) => record(`snapshot ${index} has ${bytes} bytes`),

@@ -50,6 +50,19 @@ describe('a RaftHost iteration', () => {
     expect(await fixture.runUntilIdle()).toEqual([['iteration']]);
   });
 
+  it('tells the recorder about a message, its Ready, and the reply that waited for the save', async () => {
+    const fixture = await startHost();
+    fixture.storage.hold();
+    fixture.host.step(heartbeat);
+    await fixture.runReady({ entries: entries(1, 1, 1), messagesAfterSave: [reply] });
+    const callsBeforeSave = fixture.recorderCalls.splice(0);
+    fixture.storage.release();
+    await fixture.runPass();
+
+    expect(callsBeforeSave).toEqual(['received heartbeat', 'readied 1']);
+    expect(fixture.recorderCalls).toEqual(['saved 1, sent heartbeatReply']);
+  });
+
   it('starts the next disk write before it reports the previous one as saved', async () => {
     const fixture = await startHost();
     fixture.storage.hold();
