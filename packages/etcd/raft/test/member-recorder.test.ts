@@ -78,6 +78,19 @@ describe('MemberRecorder', () => {
     );
   });
 
+  it('does not show the entries of a replacement as durable until they are saved', () => {
+    const { recorder, receive } = startFollower();
+    receive(append(2, [1, 1], 4));
+
+    receive(append(3, [2, 2]));
+
+    expect(recorder.read().events.slice(-3)).toMatchObject([
+      { state: { stableIndex: 5 } },
+      { notes: ['replaces its entries from index 3'], state: { stableIndex: 2 } },
+      { state: { stableIndex: 3 } },
+    ]);
+  });
+
   it('reports no append for old entries that return to the end of a shortened log', () => {
     const { receive, describeSteps } = startFollower();
     receive(append(2, [1, 1], 20));
@@ -134,6 +147,13 @@ describe('mergeEvents', () => {
     expect(
       mergeTimes([event('a', 1, receives('b'))], [event('b', 2), event('b', 3, sends('a'))]),
     ).toEqual([2, 3, 1]);
+  });
+
+  it('puts a message before its arrival, although an equal one was sent long before', () => {
+    const a = [event('a', 2, receives('b')), event('a', 101, receives('b'))];
+    const b = [event('b', 1, sends('a')), event('b', 103, sends('a'))];
+
+    expect(mergeTimes(a, b)).toEqual([1, 2, 103, 101]);
   });
 
   it('keeps the order of time if messages repeat', () => {
