@@ -4,14 +4,16 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@corral/kit';
+import { ManualClock } from '@corral/kit/testing';
 import { MvccStore } from '@corral/mvcc';
 import { RaftNode } from '@corral/raft';
-import type { Ready } from '@corral/raft';
+import type { Message, Ready } from '@corral/raft';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { parseCommand } from '../../src/command/args.js';
 import type { Command } from '../../src/command/args.js';
 import { exitCode, runCommand } from '../../src/command/command.js';
 import { FileNode } from '../../src/disk/disk-tree.js';
+import { explore } from '../../src/search/explore.js';
 
 const outDir = mkdtempSync(join(tmpdir(), 'corral-sim-out-'));
 
@@ -69,6 +71,30 @@ it('detects a store that lists thousands of keys without yielding', async () => 
   expect(out).toMatch(
     /turns of a member are short"\.\n {2}n\d processed 15000 key versions in one event-loop tick; the limit is 12000/,
   );
+});
+
+it('ends a run without arguments at the violation that its search finds', async () => {
+  const step: (this: RaftNode, message: Message) => void = Reflect.get(RaftNode.prototype, 'step');
+  vi.spyOn(RaftNode.prototype, 'step').mockImplementation(function (this: RaftNode, message) {
+    step.call(this, message.kind === 'voteRequest' ? { ...message, lastTerm: 1_000 } : message);
+  });
+  const seeds = Array.from({ length: 300 }, (_, i) => i + 1);
+  const seed = seeds.find((candidate) => explore(candidate).violation !== undefined)!;
+  // The clock stands still, so the last seed limits the run.
+  const command = { ...parseOrThrow(['--out', outDir]), from: seed, to: seed };
+  let output = '';
+  const print = (text: string) => (output += text);
+
+  const code = await runCommand(command, {
+    clock: new ManualClock(),
+    out: print,
+    err: print,
+    code: 'planted',
+  });
+
+  expect(code).toBe(exitCode.violation);
+  expect(output).toContain(`\nreproduce: corral-sim search --seed ${seed}\n`);
+  expect(output).not.toContain('simulating');
 });
 
 async function run(commandLine: string): Promise<{ out: string; code: number }> {
