@@ -36,7 +36,8 @@ describe('a wrong script', () => {
   it.each([
     ['', 'the script has no "cluster" line'],
     ['campaign n1', 'a script starts with its only "cluster" line'],
-    ['cluster n1 n2', 'unexpected argument n1. Usage: cluster NAME=TERMS...'],
+    ['cluster n1 n2', 'write a member with an empty log as "n1="'],
+    ['\uFFFD\uFFFDc\0l\0', 'a.txt: the file has NUL characters. Save it as UTF-8'],
     ['cluster n1=2,1', 'give each member the ascending terms of its log'],
     ['cluster n1=1,3 n2=2,3', 'logs must match up to an entry that they share'],
     [
@@ -53,6 +54,10 @@ describe('a wrong script', () => {
 });
 
 describe('commands', () => {
+  it('ignores a comment at the end of a line', () => {
+    expect(outputOf(...elected, 'propose n1 x # a write', 'log n1')).toMatch(/ 3\/2"x"\n$/);
+  });
+
   it('skips the delivery of a message that is not in flight, and lists those that are', () => {
     const { skipped, trace } = run(cluster, 'campaign n1', 'deliver n1 n2 vote');
 

@@ -177,6 +177,10 @@ export function runCommand(
     throw new ScriptError(
       'a script starts with its only "cluster" line, such as "cluster n1= n2="',
     );
+  if (name === 'cluster' && rest.some((word) => !word.includes('=')))
+    throw new ScriptError(
+      'write a member with an empty log as "n1=", and a setting as "set.NAME=VALUE"',
+    );
   try {
     const args = new Args(rest);
     if (isValidated) args.validate(command.usage, (id) => scenario.disk(id));

@@ -1,5 +1,5 @@
 // Runs a scenario script. It consists of blocks of commands, each optionally followed by `----` and
-// its recorded output. An empty line ends a block, and `#` starts a comment line.
+// its recorded output. An empty line ends a block, and `#` starts a comment.
 import { Violation } from '../testing/index.js';
 import { TraceRecorder } from '../trace/recorder.js';
 import type { Trace } from '../trace/trace.js';
@@ -17,6 +17,8 @@ export function runScript(
   script: string,
   file: string,
 ): { text: string; trace: Trace; skipped: string[] } {
+  if (script.includes('\0'))
+    throw new ScriptError(`${file}: the file has NUL characters. Save it as UTF-8`);
   const scenario = new Scenario();
   const output: string[] = (scenario.output = []);
   const recorder = (scenario.recorder = new TraceRecorder());
@@ -24,7 +26,7 @@ export function runScript(
   let warningTrace: Trace | undefined;
   let inOutput = false;
   for (const [i, line] of `${script.trimEnd()}\n`.split(/\r?\n/).entries()) {
-    const command = line.trim().replace(/\s+/g, ' ');
+    const command = line.trim().replace(/\s+/g, ' ').replace(/ #.*/, '');
     if (command === '' && inOutput) lines.push(divider, ...output.splice(0));
     if (command === '' || command === divider) inOutput = command === divider;
     if (inOutput) continue;

@@ -45,8 +45,9 @@ export async function runCommand(command: Command, context: CommandContext): Pro
 }
 
 function runFile(command: Command, context: CommandContext): number {
-  if (statSync(command.file).isDirectory())
-    throw new ScriptError(`${command.file} is a directory, but run needs the file of a script`);
+  const stats = statSync(command.file, { throwIfNoEntry: false });
+  if (stats === undefined || stats.isDirectory())
+    throw new ScriptError(`${command.file} is not a file. Give run the path of a script`);
   const { text, trace, skipped } = runScript(readFileSync(command.file, 'utf8'), command.file);
   for (const line of skipped) context.err(`${line}\n`);
   const { text: explanation, files } = explain(trace, command.outDir);

@@ -77,7 +77,7 @@ it('rejects a wrong script with its file and line', () => {
   const scriptFile = join(repositoryCopy, 'wrong.txt');
   writeFileSync(scriptFile, 'cluster n1=\ncampaign n2\n');
 
-  expect(run('corral-sim', 'run', outDir).stderr).toContain(`${outDir} is a directory`);
+  expect(run('corral-sim', 'run', outDir).stderr).toContain(`${outDir} is not a file`);
   expect(run('corral-sim', 'search', '--out', scriptFile).stderr).toMatch(/^corral-sim: EEXIST/);
   expect(run('corral-sim', 'run', scriptFile)).toMatchObject({
     status: 2,
