@@ -8,14 +8,14 @@ import type { TraceEvent } from '../src/trace/index.js';
 const secret = Uint8Array.from('secret', (character) => character.charCodeAt(0));
 
 /** Hosts the follower "a", whose disk is instantaneous. */
-function startFollower() {
+function startFollower(now = () => 5) {
   const recovered = {
     hardState: { term: 1, vote: undefined, commit: 1 },
     snapshot: { index: 1, term: 1, voters: ['a', 'b', 'c'] },
     entries: [],
   };
   const core = new RaftNode({ ...defaultConfig, id: 'a', random: { next: () => 0 } }, recovered);
-  const recorder = new MemberRecorder(core, recovered, { now: () => 5, wallTime: () => 1_000 });
+  const recorder = new MemberRecorder(core, recovered, { now, wallTime: () => 1_000 });
   const receive = (...messages: Message[]): void => {
     for (const message of messages) {
       core.step(message);
@@ -110,6 +110,47 @@ describe('MemberRecorder', () => {
     expect(recorder.read().events.length).toBeLessThan(200);
     expect(describeSteps(80)).toContain('deletes 2/2 3/2');
     expect(describeSteps()).toContain('(events that are no longer recorded)');
+  });
+
+  it('shows no log at a step that lies among the evicted events', () => {
+    let nowMs = 0;
+    const { recorder, receive } = startFollower(() => nowMs);
+    receive(append(3, [1, 1]));
+    for (nowMs = 2; nowMs < 1_000; nowMs += 1) receive(append(3, [nowMs, 3]));
+    const fault = { node: undefined, atMs: 500, notes: ['a fault'], sent: [] };
+    const events = mergeEvents([recorder.read().events, [fault]], new Map());
+
+    const panels = renderTracePage({ source: '', events }).split('<section');
+
+    expect(panels.find((panel) => panel.includes('<p> a fault'))).toMatch(
+      /<td>a<\/td><td[^>]*>not recorded/,
+    );
+    expect(panels.at(-1)).toContain('<th>1000</th>');
+  });
+
+  it('reports whole ranges, although a state has only the end of the log', () => {
+    const { receive, describeSteps } = startFollower();
+    receive(append(2, [1, 1], 40));
+
+    receive(append(3, [3, 2], 20));
+    receive({ ...heartbeat, commit: 23 });
+
+    expect(describeSteps()).toContain('appends 2/2 … 41/2\n');
+    expect(describeSteps()).toContain('deletes 4/2 … 41/2, appends 4/3 … 23/3\n');
+    expect(describeSteps()).toContain('commits 2/2 … 23/3\n');
+  });
+
+  it('keeps no reference to a kind of message that it does not know', () => {
+    const { recorder } = startFollower();
+    const message = { kind: 'gossip', from: 'b', to: 'a', term: 3, data: secret };
+
+    recorder.received(message as unknown as Message);
+    message.term = 99;
+
+    expect(recorder.read().events.at(-1)?.received).toEqual({
+      peer: 'b',
+      text: 'kind gossip term 3',
+    });
   });
 
   it('does not let heartbeats evict writes', () => {

@@ -5,6 +5,7 @@ import { runScript } from '../src/scenario/index.js';
 import { formatMessage } from '../src/trace/format.js';
 import { formatSteps, renderTracePage } from '../src/trace/index.js';
 import type { Trace } from '../src/trace/index.js';
+import { listSteps } from '../src/trace/steps.js';
 
 const record = (...lines: string[]): Trace => runScript(lines.join('\n'), 'a.txt').trace;
 const election = [
@@ -33,6 +34,20 @@ it('shows the entries that a new leader replaces', () => {
   expect(formatSteps(trace).join('\n')).toContain('=> deletes 2/1 3/1, appends 2/2 3/3');
 });
 
+it('reports the whole range of a long replacement', () => {
+  const log = Array.from({ length: 30 }, () => 1).join(',');
+  const trace = record(`cluster n1=${log} n2=2 set.preVote=off`, 'campaign n2', 'run');
+
+  expect(formatSteps(trace).join('\n')).toContain('=> deletes 2/1 … 31/1, appends 2/2 3/3');
+});
+
+it('matches a delayed message to its own sending, and not to a later equal one', () => {
+  const steps = listSteps(record(...election, 'run', 'tick n2', 'tick n2', 'deliver n2 n1'));
+
+  expect(steps.at(-1)?.text).toContain('heartbeat');
+  expect(steps.at(-1)?.sender).toBe(steps.at(-3)?.event);
+});
+
 it('holds no values, and renders the same after a round trip through JSON', () => {
   const trace = record(...election, 'propose n2 secret', 'run');
   const json = JSON.stringify(trace);
@@ -41,13 +56,36 @@ it('holds no values, and renders the same after a round trip through JSON', () =
   expect(renderTracePage(JSON.parse(json) as Trace)).toBe(renderTracePage(trace));
 });
 
-it('cuts a long trace, but keeps the election and the last step', () => {
-  const idleTime = Array.from({ length: 100 }, () => ['tick n2', 'run']).flat();
+const idle = (ticks: number) => Array.from({ length: ticks }, () => ['tick n2', 'run']).flat();
 
-  const lines = formatSteps(record(...election, 'run', ...idleTime, 'crash n1'));
+it('cuts a long trace and says so, but keeps the election and the last step', () => {
+  const trace = record(...election, 'run', ...idle(400), 'crash n1');
+  const total = listSteps(trace, Infinity).length;
+  const notice = `${total - listSteps(trace).length} of ${total} steps are omitted`;
+
+  const lines = formatSteps(trace);
 
   expect(lines.length).toBeLessThan(40);
-  expect(lines.join('\n')).toMatch(/=> leader in term 2[^]*crashes/);
+  expect(lines.join('\n')).toMatch(new RegExp(`=> leader in term 2[^]*\n${total} +n1 +crashes`));
+  expect(lines[0]).toContain(notice);
+  expect(renderTracePage(trace)).toContain(notice);
+});
+
+it('shows every step of a scenario with a few hundred steps', () => {
+  const trace = record(...election, 'run', ...idle(100));
+
+  expect(formatSteps(trace)).toEqual(formatSteps(trace, Infinity));
+});
+
+it('keeps the steps around a marked event, and selects it', () => {
+  const events = Array.from({ length: 500 }, (_, i) => {
+    return { node: undefined, atMs: i, notes: [`fault ${i}.`], sent: [], isMarked: i === 100 };
+  });
+
+  const page = renderTracePage({ source: '', events });
+
+  expect(page).toMatch(/fault 90\.[^]*fault 110\.[^]*fault 499\./);
+  expect(page).toMatch(/ checked[^\n]*\n<mark>violation<\/mark> <span> fault 100\./);
 });
 
 it('draws an arrow for each delivered message, and selects the last step', () => {
@@ -72,8 +110,9 @@ it('escapes the text of scripts and violations', () => {
   expect(page).not.toContain('<img');
 });
 
-it('formats a kind of message that it does not know', () => {
-  const message = { kind: 'gossip', from: 'n1', to: 'n2', term: 3, known: [4] };
+it('formats only the numbers and booleans of a kind of message that it does not know', () => {
+  const data = { key: 'secret', bytes: new Uint8Array(1) };
+  const message = { kind: 'gossip', from: 'n1', to: 'n2', term: 3, id: 4n, isNew: true, ...data };
 
-  expect(formatMessage(message as unknown as Message)).toBe('kind "gossip" term 3 known [4]');
+  expect(formatMessage(message as unknown as Message)).toBe('kind gossip term 3 id 4 isNew true');
 });

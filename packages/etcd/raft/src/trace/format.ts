@@ -44,15 +44,20 @@ export function formatMessage(
       return `timeout now term ${term}`;
     default:
       // An experiment may add a kind of message without changing this file.
-      return Object.entries(message)
-        .flatMap(([key, value]) =>
-          key === 'from' || key === 'to' ? [] : `${key} ${JSON.stringify(value)}`,
-        )
+      return listScalars(message)
+        .map((field) => field.join(' '))
         .join(' ');
   }
 }
 
-export function formatPositions(entries: readonly Pick<Entry, 'index' | 'term'>[]): string {
+/** Returns the kind, and the fields that cannot hold a user's keys or values. */
+export function listScalars(message: Message): readonly [string, unknown][] {
+  return Object.entries(message).filter(
+    ([key, value]) => key === 'kind' || ['number', 'bigint', 'boolean'].includes(typeof value),
+  );
+}
+
+function formatPositions(entries: readonly Pick<Entry, 'index' | 'term'>[]): string {
   const items = entries.map(({ index, term }) => `${index}/${term}`);
   return (items.length > 4 ? [items[0], '…', items.at(-1)] : items).join(' ');
 }

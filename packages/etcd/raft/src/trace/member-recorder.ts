@@ -3,17 +3,13 @@
 import type { Entry, Message, Recovered } from '../messages.js';
 import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
-import { formatMessage } from './format.js';
+import { formatMessage, listScalars } from './format.js';
 import type { MemberState, TraceEntry, TraceEvent } from './trace.js';
 
 /** `nowMs` and the times of the events are from the member's wall clock. */
 export type MemberEvents = { readonly nowMs: number; readonly events: readonly TraceEvent[] };
 
-/** A member's state. `termStarts` has the first entry of each of the log's latest terms. */
-type CompactState = Omit<MemberState, 'log'> & {
-  readonly lastIndex: number;
-  readonly termStarts: readonly TraceEntry[];
-};
+type CompactState = Omit<MemberState, 'log'> & { readonly lastIndex: number };
 
 type StoredEvent = {
   readonly sequence: number;
@@ -34,6 +30,8 @@ const logTailMax = 8;
 const followUpCount = 12;
 const noData = new Uint8Array();
 const noMessages: readonly Message[] = [];
+/** These kinds hold no data, so they are kept without the cost of a copy. */
+const plainKinds = new Set(['voteRequest', 'voteReply', 'appendReply', 'snapshot', 'timeoutNow']);
 
 export class MemberRecorder {
   // Each class of events has its own buffer, so that neither heartbeats nor writes evict an election.
@@ -119,19 +117,24 @@ export class MemberRecorder {
     const events = stored.flatMap(
       ({ received, sent, note, before, after, replacedIndex, atMs }, i) => {
         const common = { node, atMs: atMs + offsetMs };
-        const previous = stored[i - 1]?.after;
+        const previous = stored[i - 1];
         const event: TraceEvent = {
           ...common,
           received: received && { peer: received.from, text: formatMessage(received) },
           notes: note === undefined ? [] : [note],
           sent: sent.map((message) => ({ peer: message.to, text: formatMessage(message) })),
-          ...(after !== previous && { state: expandState(after, replacedIndex) }),
+          ...(after !== previous?.after && { state: expandState(after, replacedIndex) }),
         };
-        if ((before.lastIndex === previous?.lastIndex && before.term === previous.term) || i === 0)
-          return [event];
-        // Without this step, the changes of the evicted events would appear to be effects of `event`.
-        const notes = ['(events that are no longer recorded)'];
-        return [{ ...common, notes, sent: [], state: expandState(before) }, event];
+        if (previous === undefined || before === previous.after) return [event];
+        const gapStart = {
+          node,
+          atMs: previous.atMs + offsetMs,
+          notes: ['(events that are no longer recorded)'],
+          sent: [],
+          state: { ...expandState(previous.after), isStale: true },
+        };
+        // Without the gap's end, the changes of the evicted events would appear to be effects of `event`.
+        return [gapStart, { ...common, notes: [], sent: [], state: expandState(before) }, event];
       },
     );
     return { nowMs, events };
@@ -183,9 +186,14 @@ function isHeartbeat({ kind }: Message): boolean {
   return kind === 'heartbeat' || kind === 'heartbeatReply';
 }
 
-/** Replaces the entries of an append with just enough positions to format it, so that their data can be freed. */
+/** Keeps just enough of a message to format it, so that its data can be freed. */
 function withoutData(message: Message): Message {
-  if (message.kind !== 'append' || message.entries.length === 0) return message;
+  if (isHeartbeat(message) || plainKinds.has(message.kind)) return message;
+  if (message.kind !== 'append') {
+    const { from, to } = message;
+    return { ...Object.fromEntries(listScalars(message)), from, to } as Message;
+  }
+  if (message.entries.length === 0) return message;
   const { from, to, term, prevIndex, prevTerm, commit, entries: all } = message;
   const entries = (all.length > 5 ? [...all.slice(0, 4), ...all.slice(-1)] : all).map(
     (entry): Entry => ({
@@ -199,26 +207,24 @@ function withoutData(message: Message): Message {
   return { kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit };
 }
 
-function addTermStarts(
+export function addTermStarts(
   termStarts: readonly TraceEntry[],
   entries: readonly Entry[],
+  earlierMax = logTailMax,
 ): readonly TraceEntry[] {
   let result = termStarts;
   for (const { index, term } of entries) {
-    if (term !== result.at(-1)?.term) result = [...result.slice(-logTailMax), { index, term }];
+    if (term !== result.at(-1)?.term) result = [...result.slice(-earlierMax), { index, term }];
   }
   return result;
 }
 
 /** The log has its last entries, and the entry at `pinnedIndex`. */
-function expandState(
-  { lastIndex, termStarts, ...state }: CompactState,
-  pinnedIndex = Infinity,
-): MemberState {
+function expandState({ lastIndex, ...state }: CompactState, pinnedIndex = Infinity): MemberState {
   const tailStart = lastIndex - logTailMax + 1;
   const tail = Array.from({ length: logTailMax }, (_, i) => tailStart + i);
   const log = (pinnedIndex < tailStart ? [pinnedIndex, ...tail] : tail).flatMap((index) => {
-    const term = termStarts.findLast((start) => start.index <= index)?.term;
+    const term = state.termStarts.findLast((start) => start.index <= index)?.term;
     return term === undefined ? [] : { index, term };
   });
   return { ...state, log };

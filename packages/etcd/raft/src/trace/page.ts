@@ -1,6 +1,6 @@
 // Renders a trace as one self-contained HTML page: a diagram of the messages, and the members' logs
 // at the selected step. Radio buttons select the step, so the page needs no script.
-import { listSteps } from './steps.js';
+import { describeCut, listSteps } from './steps.js';
 import type { Step } from './steps.js';
 import type { MemberState, Trace } from './trace.js';
 
@@ -14,9 +14,9 @@ main { display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 20px; mar
 #steps { position: relative; padding-bottom: 40px } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
 label { display: flex; gap: 4px; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; cursor: pointer }
 label span { overflow: hidden; text-overflow: ellipsis; min-width: 4ch }
-label small { flex: 0 0 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
+label small { flex: none; min-width: 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
 input { position: absolute; opacity: 0 } mark { align-self: center; line-height: 1.4; padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
-line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none }
+line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none } .lane.stale { stroke-dasharray: 2 4 }
 .lane.leader { stroke: #e59a00; stroke-width: 7 } .lane.candidate, .lane.preCandidate { stroke: #6c9be8; stroke-width: 4 }
 aside { position: sticky; top: 12px; width: min-content; min-width: 380px; padding: 12px; border: 1px solid #c5ccd8; border-radius: 6px }
 section { display: none } table { border-spacing: 3px; margin-bottom: 8px } td, th { padding: 2px 4px; text-align: center }
@@ -37,12 +37,16 @@ export function renderTracePage(trace: Trace, milestonesMax?: number): string {
   const nodes = [...new Set(names)].sort();
   const title = escape(violation === undefined ? 'Raft trace' : `Violated: ${violation.invariant}`);
   const rules = steps.map((_, i) => `main:has(#s${i}:checked) #p${i} { display: block }`);
-  const rows = steps.map(({ event, text, effects, commitsIndex }, i) => {
-    const isLast = i === steps.length - 1;
+  const selected = steps.find(({ event }) => event.isMarked === true) ?? steps.at(-1);
+  const rows = steps.map((step, i) => {
+    const { number, event, text, effects, commitsIndex } = step;
+    const isViolation = event.isMarked === true || (step === selected && violation !== undefined);
+    // The focus scrolls to a marked step, which may be anywhere on the page.
+    const selection = event.isMarked === true ? ' checked autofocus' : ' checked';
     const commitMark = commitsIndex ? `<mark>entry ${violation?.index} is committed</mark> ` : '';
-    const violationMark = isLast && violation !== undefined ? '<mark>violation</mark> ' : '';
+    const violationMark = isViolation ? '<mark>violation</mark> ' : '';
     const time = live === undefined ? '' : `<time>${formatTime(event.atMs, trace)}</time> `;
-    return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${isLast ? ' checked' : ''}><small>${i + 1}</small>
+    return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${step === selected ? selection : ''}><small>${number}</small>
 ${time}${commitMark}${violationMark}<span>${escape(event.node ?? '')} ${escape(text)}</span> <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
   });
   const panels = steps.map((step, i) => renderPanel(step, i, trace));
@@ -51,7 +55,7 @@ ${time}${commitMark}${violationMark}<span>${escape(event.node ?? '')} ${escape(t
 <style>${style}\n${rules.join('\n')}</style>
 <h1${violation === undefined ? '' : ' class="bad"'}>${title}</h1>
 <p>${escape(violation?.guarantee ?? '')}</p><p class="detail"><b>${escape(violation?.detail ?? '')}</b></p>
-<p><small>${escape(source)}</small></p>
+<p><small>${escape(source)}</small> <b>${describeCut(steps).join('')}</b></p>
 <main><div id="steps">${renderDiagram(steps, nodes)}<div style="height: ${rowHeight}px"></div>${rows.join('\n')}</div>
 <aside>${panels.join('\n')}${legend}</aside></main></html>\n`;
 }
@@ -64,7 +68,8 @@ function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string
   );
   const lanes = steps.flatMap(({ states }, row) =>
     nodes.map((node) => {
-      const role = escape(states.get(node)?.role ?? '');
+      const state = states.get(node);
+      const role = state?.isStale === true ? 'stale' : escape(state?.role ?? '');
       return `<line class="lane ${role}" x1="${x(node)}" x2="${x(node)}" y1="${y(row)}" y2="${y(row + 1)}"/>`;
     }),
   );
@@ -79,15 +84,20 @@ function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string
   return `<svg width="${nodes.length * laneWidth}" height="${y(steps.length + 1)}" aria-hidden="true">${tip}${[...heads, ...lanes, ...events].join('')}</svg>`;
 }
 
-function renderPanel({ event, text, effects, states }: Step, row: number, trace: Trace): string {
+function renderPanel(step: Step, row: number, trace: Trace): string {
+  const { number, event, text, effects, states } = step;
   const marked = trace.violation?.index;
-  const logs = [...states.values()].map(({ log }) => log.map(({ index }) => index));
+  const logs = [...states.values()]
+    .filter(({ isStale }) => isStale !== true)
+    .map(({ log }) => log.map(({ index }) => index));
   const tailLength = new Set(logs.flat()).size > logColumnsMax ? 3 : logColumnsMax;
   const visibleIndexes = logs.flatMap((log) =>
     log.filter((index, i) => i >= log.length - tailLength || index === marked),
   );
   const indexes = [...new Set(visibleIndexes)].sort((a, b) => a - b);
   const members = [...states].map(([node, state]) => {
+    if (state.isStale === true)
+      return `<tr><td>${escape(node)}</td><td colspan="${5 + indexes.length}">not recorded at this time</td></tr>`;
     const { role, term, vote = '–', commit, stableIndex } = state;
     const fields = [node, role, term, vote, commit, stableIndex].map(
       (field) => `<td>${escape(field)}</td>`,
@@ -105,7 +115,7 @@ function renderPanel({ event, text, effects, states }: Step, row: number, trace:
   const time = event.atMs === undefined ? '' : ` <time>at ${formatTime(event.atMs, trace)}</time>`;
   const sends = event.sent.map((message) => `to ${message.peer}: ${message.text}`);
   const lines = [`${event.node ?? ''} ${text}`, effects, ...sends];
-  return `<section id="p${row}"><h2>The logs after step ${row + 1}${time}</h2>
+  return `<section id="p${row}"><h2>The logs after step ${number}${time}</h2>
 <table><tr>${headings.join('')}</tr>${members.sort().join('')}</table>${lines.map((line) => `<p>${escape(line)}</p>`).join('')}</section>`;
 }
 

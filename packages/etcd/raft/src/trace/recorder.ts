@@ -4,6 +4,7 @@ import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
 import { guarantees } from '../testing/guarantees.js';
 import { formatMessage } from './format.js';
+import { addTermStarts } from './member-recorder.js';
 import type { MemberState, Trace, TraceEntry, TraceEvent, TraceMessage } from './trace.js';
 
 type RecorderOptions = {
@@ -21,6 +22,8 @@ export class TraceRecorder {
   readonly #events: TraceEvent[] = [];
   readonly #options: RecorderOptions;
   readonly #states = new Map<string, MemberState>();
+  readonly #sendIds = new WeakMap<Message, number>();
+  #sendCount = 0;
 
   constructor(options: RecorderOptions = {}) {
     this.#options = options;
@@ -46,17 +49,20 @@ export class TraceRecorder {
   }
 
   received(message: Message): void {
-    this.begin(message.to, { peer: message.from, text: formatMessage(message) });
+    const id = this.#sendIds.get(message);
+    this.begin(message.to, { peer: message.from, text: formatMessage(message), id });
   }
 
   sent(message: Message): void {
     this.send(message.from, message.to, formatMessage(message));
+    this.#sendIds.set(message, this.#sendCount);
   }
 
   /** Records a message to or from a client. Returns a function that records its arrival. */
   send(from: string, to: string, text: string): () => void {
-    this.#current(from).sent.push({ peer: this.#name(to), text });
-    return () => this.begin(to, { peer: from, text });
+    const id = (this.#sendCount += 1);
+    this.#current(from).sent.push({ peer: this.#name(to), text, id });
+    return () => this.begin(to, { peer: from, text, id });
   }
 
   readied(id: string, core: RaftNode, { entries, snapshot, reads }: Ready): void {
@@ -78,14 +84,17 @@ export class TraceRecorder {
   observe(id: string, core: RaftNode, entries: readonly Entry[] = []): void {
     const { role, term, vote, commit, firstIndex, lastIndex, stableIndex } = core.status();
     const end = entries[0]?.index ?? lastIndex + 1;
-    const kept = this.#states.get(this.#name(id))?.log.filter(({ index }) => index < end) ?? [];
+    const before = this.#states.get(this.#name(id));
+    const kept = before?.log.filter(({ index }) => index < end) ?? [];
+    const keptStarts = before?.termStarts.filter(({ index }) => index < end) ?? [];
+    const termStarts = addTermStarts(keptStarts, entries, Infinity);
     const log = [...kept, ...entries.map((entry) => this.#toTraceEntry(entry))].filter(
       ({ index }) =>
         index >= firstIndex &&
         (index > lastIndex - logTailMax || index === this.#options.pinnedIndex),
     );
     const voteName = vote === undefined ? undefined : this.#name(vote);
-    const state = { role, term, vote: voteName, commit, firstIndex, stableIndex, log };
+    const state = { role, term, vote: voteName, commit, firstIndex, stableIndex, log, termStarts };
     this.#states.set(this.#name(id), state);
     this.#current(id).state = state;
   }

@@ -1,9 +1,10 @@
 // Turns a trace into the numbered steps that the terminal and the page show. A long trace is cut to
 // the events that matter.
-import { formatPositions } from './format.js';
 import type { MemberState, Trace, TraceEvent } from './trace.js';
 
 export type Step = {
+  /** The position in the uncut trace, from 1. */
+  readonly number: number;
   readonly event: TraceEvent;
   /** The event that sent the received message. */
   readonly sender: TraceEvent | undefined;
@@ -22,11 +23,12 @@ const keptMax = 12;
 
 export function listSteps(
   { events, violation }: Trace,
-  uncutMax = 80,
+  // A scenario has no times. Its author has asked for each step, so it is cut much later.
+  uncutMax = events[0]?.atMs === undefined ? 1_000 : 80,
   milestonesMax = keptMax,
 ): readonly Step[] {
   const index = violation?.index ?? Infinity;
-  const senders = new Map<string, TraceEvent>();
+  const senders = new Map<string | number, TraceEvent>();
   const steps: Step[] = [];
   /** The steps that change a role or inject a fault, and those that change the entry at `index`. */
   const milestones: Step[] = [];
@@ -37,8 +39,11 @@ export function listSteps(
     const { node = '', received, notes, sent, state } = event;
     const before = states.get(node);
     if (state !== undefined) states = new Map(states).set(node, state);
-    const sender = senders.get(`${received?.peer} ${node} ${received?.text}`);
-    for (const { peer, text } of sent) senders.set(`${node} ${peer} ${text}`, event);
+    const sender = senders.get(received?.id ?? `${received?.peer} ${node} ${received?.text}`);
+    for (const { peer, text, id } of sent) {
+      senders.set(`${node} ${peer} ${text}`, event);
+      if (id !== undefined) senders.set(id, event);
+    }
     const cause =
       received === undefined ? [] : [`receives from ${received.peer}: ${received.text}`];
     const text = [...cause, ...notes].join('; ');
@@ -48,7 +53,8 @@ export function listSteps(
     const commitsIndex: boolean = !isCommitted && (state?.commit ?? 0) >= index;
     isCommitted ||= commitsIndex;
     const fallback = sent[0] === undefined || effects !== '' ? '' : `sends ${sent[0].text}`;
-    const step = { event, sender, text: text || fallback, effects, states, commitsIndex };
+    const number = steps.length + 1;
+    const step = { number, event, sender, text: text || fallback, effects, states, commitsIndex };
     steps.push(step);
     if (node === '' || (state !== undefined && state.role !== before?.role)) milestones.push(step);
     if (commitsIndex || (state !== undefined && termAt(state, index) !== termAt(before, index)))
@@ -60,54 +66,86 @@ export function listSteps(
   const culprit = (steps.at(-1)?.sender ?? steps.at(-1)?.event)?.node;
   const culpritSteps = steps.filter(({ event }) => event.node === culprit).slice(-6);
   const deletions = changes.filter(({ effects }) => effects.includes('deletes'));
-  const groups = [indexChanges, changes, deletions, requests, culpritSteps, steps.slice(-5)];
+  const focus = steps.find(({ event }) => event.isMarked === true)?.number;
+  const nearest = (group: readonly Step[], max = keptMax): readonly Step[] => [
+    ...group.filter(({ number }) => number <= (focus ?? Infinity)).slice(-max),
+    ...group.filter(({ number }) => number > (focus ?? Infinity)).slice(0, max),
+  ];
+  const groups = [indexChanges, changes, deletions, requests, focus === undefined ? [] : steps];
   const kept = [
-    ...milestones.slice(-milestonesMax),
-    ...groups.flatMap((group) => group.slice(-keptMax)),
+    ...nearest(milestones, milestonesMax),
+    ...groups.flatMap((group) => nearest(group)),
+    ...culpritSteps,
+    ...steps.slice(-5),
   ];
   const keptEvents = new Set(kept.flatMap(({ event, sender }) => [event, sender]));
   return steps.filter(({ event }) => keptEvents.has(event));
 }
 
+/** Returns a sentence if the trace was cut, or else nothing. */
+export function describeCut(steps: readonly Step[]): readonly string[] {
+  const total = steps.at(-1)?.number ?? 0;
+  if (total === steps.length) return [];
+  return [`${total - steps.length} of ${total} steps are omitted, where the numbers skip.`];
+}
+
 /** Formats the steps for a terminal, followed by each member's final state. */
 export function formatSteps(trace: Trace, uncutMax?: number): readonly string[] {
   const steps = listSteps(trace, uncutMax);
-  const lines = steps.map(({ event: { node = '', atMs }, text, effects }, i) => {
+  const width = Math.max(3, String(steps.at(-1)?.number ?? 0).length);
+  const lines = steps.map(({ number, event: { node = '', atMs }, text, effects }) => {
     const time = atMs === undefined ? '' : `${(atMs / 1000).toFixed(4).padStart(9)} s`;
     const description = [text, effects].filter((part) => part !== '').join(' => ');
-    return `${String(i + 1).padStart(3)}${time}  ${node.padEnd(2)}  ${description}`;
+    return `${String(number).padStart(width)}${time}  ${node.padEnd(2)}  ${description}`;
   });
   const logs = [...(steps.at(-1)?.states ?? [])].map(([node, { role, term, commit, log }]) => {
     const entries = log.map((entry) => ` ${entry.index}/${entry.term}`).join('');
     return `${node}  ${role.padEnd(12)}  term ${term}  commit ${commit}  log${entries}`;
   });
-  return [...lines, '', ...logs.sort()];
+  return [...describeCut(steps), ...lines, '', ...logs.sort()];
 }
 
 function describeChange(before: MemberState, after: MemberState): string {
-  const { role, term, vote, commit, log } = after;
+  const { role, term, vote, commit, firstIndex } = after;
+  if (before.isStale === true) return '';
   if (role === 'down') return 'is down';
   const effects: string[] = [];
   if (role !== before.role || term !== before.term) effects.push(`${role} in term ${term}`);
   const isNewVote = vote !== before.vote || term !== before.term;
   if (isNewVote && vote !== undefined && role === 'follower') effects.push(`votes for ${vote}`);
-  const lists = {
-    deletes: before.log.filter(
-      (entry) =>
-        entry.index >= (log[0]?.index ?? after.firstIndex) &&
-        termAt(after, entry.index) !== entry.term,
-    ),
-    // A state has only the end of the log, so older entries reappear when the log gets shorter.
-    appends: log.filter(
-      (entry) =>
-        entry.index >= (before.log[0]?.index ?? 0) && termAt(before, entry.index) !== entry.term,
-    ),
-    commits: log.filter(({ index }) => index > before.commit && index <= commit),
+  const changed = Math.max(findFirstChange(before, after), firstIndex);
+  const ranges = {
+    deletes: formatRange(before, Math.max(changed, before.firstIndex)),
+    appends: formatRange(after, changed),
+    commits: formatRange(after, Math.max(before.commit + 1, firstIndex), commit),
   };
-  for (const [verb, entries] of Object.entries(lists)) {
-    if (entries.length > 0) effects.push(`${verb} ${formatPositions(entries)}`);
+  for (const [verb, range] of Object.entries(ranges)) {
+    if (range !== '') effects.push(`${verb} ${range}`);
   }
   return effects.join(', ');
+}
+
+/** Two logs first differ where a term starts in one of them, or where the shorter one ends. */
+function findFirstChange(before: MemberState, after: MemberState): number {
+  const first = Math.max(before.firstIndex, after.firstIndex, after.termStarts[0]?.index ?? 0);
+  const conflicts = [...before.termStarts, ...after.termStarts]
+    .map(({ index }) => Math.max(index, first))
+    .filter((index) => deriveTerm(before, index) !== deriveTerm(after, index));
+  return Math.min(...conflicts, lastIndexOf(before) + 1, lastIndexOf(after) + 1);
+}
+
+function formatRange(state: MemberState, first: number, last = lastIndexOf(state)): string {
+  const format = (index: number): string => `${index}/${deriveTerm(state, index) ?? '?'}`;
+  if (last - first >= 4) return `${format(first)} … ${format(last)}`;
+  return Array.from({ length: last - first + 1 }, (_, i) => format(first + i)).join(' ');
+}
+
+function lastIndexOf({ log, firstIndex }: MemberState): number {
+  return log.at(-1)?.index ?? firstIndex - 1;
+}
+
+function deriveTerm({ termStarts }: MemberState, index: number): number | undefined {
+  return termStarts.findLast((start) => start.index <= index)?.term;
 }
 
 function termAt(state: MemberState | undefined, index: number): number | undefined {

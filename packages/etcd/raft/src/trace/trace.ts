@@ -29,17 +29,24 @@ export type TraceEvent = {
   /** The name of a member or a client. Undefined for an event of the whole cluster, such as a fault. */
   readonly node: string | undefined;
   readonly atMs?: number | undefined;
-  /** The message that caused the event. It matches the latest equal message that its sender sent. */
+  /** The message that caused the event. Without an ID, it matches the latest equal message that its sender sent. */
   readonly received?: TraceMessage | undefined;
   /** What happened, apart from the messages and the change of state. */
   readonly notes: string[];
   readonly sent: TraceMessage[];
   /** The member's state after the event, if it may have changed. */
   state?: MemberState;
+  /** True if the event stands for a violation that was noticed later. A trace is cut around it. */
+  readonly isMarked?: boolean;
 };
 
 /** `peer` is the recipient of a sent message, or the sender of a received one. */
-export type TraceMessage = { readonly peer: string; readonly text: string };
+export type TraceMessage = {
+  readonly peer: string;
+  readonly text: string;
+  /** Tells equal messages apart, if one recorder has seen both the sending and the arrival. */
+  readonly id?: number | undefined;
+};
 
 export type MemberState = {
   readonly role: Role | 'down';
@@ -52,6 +59,10 @@ export type MemberState = {
   readonly stableIndex: number;
   /** The end of the log, and any earlier entries of interest, in ascending order. */
   readonly log: readonly TraceEntry[];
+  /** The first entry of each of the log's latest terms, which gives the terms of the entries that `log` lacks. */
+  readonly termStarts: readonly TraceEntry[];
+  /** True if the member's next events are lost, so that this state is out of date. */
+  readonly isStale?: boolean;
 };
 
 /** `change` describes a membership change, such as "add n4". */
