@@ -278,7 +278,9 @@ describe('`corral check` on an existing cluster', () => {
     expect(readFileSync(join(outDir, 'timeline.html'), 'utf8')).toContain('Not linearizable');
     expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');
     expect(stdout).toMatch(/\n raft trace +\S*lossy\/raft\.html\n/);
-    expect(readFileSync(join(outDir, 'raft.html'), 'utf8')).toContain('<td>n1</td><td>leader</td>');
+    const raftPage = readFileSync(join(outDir, 'raft.html'), 'utf8');
+    expect(raftPage).toContain('<td>n1</td><td>leader</td>');
+    expect(raftPage).toMatch(/leader in term[^]*<mark>violation<[^]*The latest state/);
   });
 
   it('fails if a member crashes during the check, but not during an earlier one', async () => {

@@ -145,11 +145,27 @@ export async function createCorralTarget(
       writeLogs(dir, cluster, environment).catch((error: unknown) =>
         printErr(context, `warning: cannot save the logs of etcd: ${errorMessage(error)}\n`),
       ),
-    saveRaftTrace: (dir) => saveRaftTrace(cluster, dir),
+    saveRaftTrace: (dir, outcome) =>
+      saveRaftTrace(cluster, dir, findViolationTime(outcome)).catch((error: unknown) => {
+        printErr(context, `warning: cannot save the Raft trace: ${errorMessage(error)}\n`);
+        return undefined;
+      }),
     async close() {
       if (isFresh) await cluster.down();
     },
   };
+}
+
+/** Returns the wall time at which the impossible request or the first lost write ended, if there is one. */
+function findViolationTime({ parts }: CheckOutcome): number | undefined {
+  for (const { history, result } of parts) {
+    const { linearizable, lost } = result;
+    const request = linearizable.kind === 'violation' ? linearizable.impossible : lost[0];
+    if (request === undefined || history.origin === undefined) continue;
+    const endedAt = history.origin + (request.returnedAt ?? request.invokedAt);
+    return systemClock.wallTime() - systemClock.now() + endedAt;
+  }
+  return undefined;
 }
 
 async function checkCluster(

@@ -95,7 +95,7 @@ async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor
       earlierRuns.push(outcome.facts);
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
       let saved = save(runDir, outcome);
-      const raftTrace = exitCode === 0 ? undefined : await target.saveRaftTrace?.(runDir);
+      const raftTrace = exitCode === 0 ? undefined : await target.saveRaftTrace?.(runDir, outcome);
       await target.writeLogs?.(runDir);
       if (!isLast) {
         moveProgramLogs(dir, runDir);

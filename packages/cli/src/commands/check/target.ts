@@ -128,8 +128,8 @@ export interface CheckTarget {
     | undefined;
   /** Writes the last lines of each node's log to `dir`. */
   writeLogs?(dir: string): Promise<void>;
-  /** Writes the page of the members' Raft events to `dir`. Returns its path or a warning, and never rejects. */
-  saveRaftTrace?(dir: string): Promise<string | undefined>;
+  /** Writes the page of the members' Raft events to `dir`. Returns its path if it was saved, and never rejects. */
+  saveRaftTrace?(dir: string, outcome: CheckOutcome): Promise<string | undefined>;
   close?(): Promise<void>;
 }
 

@@ -34,6 +34,7 @@ export function shiftToZero(history: History): History {
   if (origin === Infinity) return history;
   return {
     ...history,
+    origin,
     operations: operations.map((operation) => ({
       ...operation,
       invokedAt: operation.invokedAt - origin,

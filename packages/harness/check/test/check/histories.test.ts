@@ -47,5 +47,6 @@ it('shifts every timestamp by the same amount', () => {
   expect(shiftToZero({ ...createHistory('/a', 500), set })).toEqual({
     ...createHistory('/a', 0),
     set,
+    origin: 500,
   });
 });

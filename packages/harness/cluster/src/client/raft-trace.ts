@@ -1,7 +1,7 @@
 // Collects the Raft events of a running cluster's members, for the dashboard and for failure reports.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage, makeDirs, raftEventsPath, systemClock, tryOrUndefined } from '@corral/kit';
+import { makeDirs, raftEventsPath, systemClock, tryOrUndefined } from '@corral/kit';
 import { mergeEvents, renderTracePage } from '@corral/raft/trace';
 import type { MemberEvents, Trace, TraceEvent } from '@corral/raft/trace';
 import { formatEventTitle } from '../model/events/describe-event.js';
@@ -24,8 +24,15 @@ export function explainMissingRaftTrace({ etcd, compose }: ClusterPlan): string 
   return undefined;
 }
 
-/** Merges the members' events with the cluster's faults. A member gets `timeoutMs` to respond. */
-export async function collectRaftTrace(cluster: TracedCluster, timeoutMs = 1_000): Promise<Trace> {
+/**
+ * Merges the members' events with the cluster's faults, and with a mark at the wall time `violatedAtMs`.
+ * A member gets `timeoutMs` to respond.
+ */
+export async function collectRaftTrace(
+  cluster: TracedCluster,
+  timeoutMs = 1_000,
+  violatedAtMs?: number,
+): Promise<Trace> {
   const [{ nodes }, history] = await Promise.all([
     cluster.status({ units: false }),
     cluster.events(),
@@ -45,32 +52,30 @@ export async function collectRaftTrace(cluster: TracedCluster, timeoutMs = 1_000
   const faults = history.events
     .filter(({ kind }) => kind === 'fault' || kind === 'healed')
     .map((event) => toEvent(event.at, formatEventTitle(event)));
+  const marks =
+    violatedAtMs === undefined
+      ? []
+      : [{ ...toEvent(violatedAtMs, 'The request in the verdict ends'), isMarked: true }];
   const names = new Map(nodes.map(({ memberId, name }) => [memberId, name]));
   const events = [
-    ...mergeEvents([...lists, faults], names),
+    ...mergeEvents([...lists, faults, marks], names),
     toEvent(systemClock.wallTime(), 'The latest state'),
   ];
   return { source: `The cluster "${cluster.name}". Times are in UTC.`, events, live: { absent } };
 }
 
-/**
- * Writes `raft.html` to `dir`, and returns its path or a warning. Returns undefined if the cluster has no
- * trace. Never rejects, so that the failure that is being reported stays visible.
- */
+/** Writes `raft.html` to `dir`, and returns its path. Returns undefined if the cluster has no trace. */
 export async function saveRaftTrace(
   cluster: TracedCluster,
   dir: string,
+  violatedAtMs?: number,
 ): Promise<string | undefined> {
-  try {
-    if (explainMissingRaftTrace(cluster.plan) !== undefined) return undefined;
-    const trace = await collectRaftTrace(cluster, savedRequestTimeoutMs);
-    const path = join(dir, 'raft.html');
-    makeDirs(dir);
-    writeFileSync(path, renderTracePage(trace, savedMilestonesMax));
-    return path;
-  } catch (error) {
-    return `not saved: ${errorMessage(error)}`;
-  }
+  if (explainMissingRaftTrace(cluster.plan) !== undefined) return undefined;
+  const trace = await collectRaftTrace(cluster, savedRequestTimeoutMs, violatedAtMs);
+  const path = join(dir, 'raft.html');
+  makeDirs(dir);
+  writeFileSync(path, renderTracePage(trace, savedMilestonesMax));
+  return path;
 }
 
 /** Returns the member's events with times from this host's clock, or the reason why there are none. */

@@ -5,6 +5,7 @@ import {
   openTestResults,
   trackWorkloads,
 } from '@corral/check/vitest';
+import { errorMessage } from '@corral/kit';
 import type { TestContext } from 'vitest';
 import type { Cluster } from '../client/cluster.js';
 import { saveRaftTrace } from '../client/raft-trace.js';
@@ -37,9 +38,11 @@ export function createEvidenceSaver(
     if (error === undefined) return false;
     await workloads.save(fixtureError);
     const { dir } = locateTestResults(task.file.filepath, task);
-    const tracePath = await saveRaftTrace(cluster, openTestResults(task).dir);
+    const traceText = await saveRaftTrace(cluster, openTestResults(task).dir).catch(
+      (cause: unknown) => `not saved: ${errorMessage(cause)}`,
+    );
     appendToError(error, `\n  ${await saveTestLogs(cluster, dir, environment)}`);
-    if (tracePath !== undefined) appendToError(error, `\n  raft trace ${tracePath}`);
+    if (traceText !== undefined) appendToError(error, `\n  raft trace ${traceText}`);
     // With `test.fails`, an error means that the test passes.
     const commands = shouldKeep && task.fails !== true ? keepCluster(testHome, cluster.name) : '';
     appendToError(error, commands);

@@ -185,6 +185,8 @@ export type NodeCopy =
 export type History = {
   readonly operations: readonly Operation[];
   readonly marks: readonly TimelineEvent[];
+  /** If the times were shifted, the time 0 on the recording process's monotonic clock. It is not saved. */
+  readonly origin?: number;
   /** The clients' attempts to take locks. Present only if the workload uses locks. */
   readonly holds?: readonly LockAttempt[];
   /** The watchers and the events that they received. Present only if the workload uses watches. */
