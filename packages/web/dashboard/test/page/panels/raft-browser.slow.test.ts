@@ -95,6 +95,26 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('the Raft view in a browser', (
     expect(await page.locator('iframe').count()).toBe(1);
   });
 
+  it.each(['Resume', 'a return to the tab'])('says that it is updating after %s', async (cause) => {
+    const setHidden = (isHidden: boolean) =>
+      page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'))`);
+    const status = page.locator('.raft [role=status]');
+    const release = Promise.withResolvers<void>();
+    await findRow('n1').waitFor();
+    await (cause === 'Resume'
+      ? page.locator('.raft').getByText('Pause', { exact: true }).click()
+      : setHidden(true));
+    await page.route('**/raft', (route) => release.promise.then(() => route.continue()));
+
+    await (cause === 'Resume' ? page.getByText('Resume').click() : setHidden(false));
+
+    await page.locator('iframe:not(.current)').waitFor({ state: 'attached' });
+    expect(await status.textContent()).toBe('Updating…');
+    release.resolve();
+    await status.getByText('Live.').waitFor();
+  });
+
   it('gets events without keys or values from a member', async () => {
     const { clientUrls } = await cluster.resolve('leader');
     await put(clientUrls[0]);
