@@ -24,7 +24,7 @@ export class CheckResults {
   /** Coverage counters: how often each event of interest, such as an election, has occurred in this run. */
   readonly counts = new Map<string, number>();
 
-  /** Adds a line to the run's event log. */
+  /** Adds a remark to the run's trace. */
   readonly tell: (text: string) => void;
 
   constructor(tell: (text: string) => void = () => undefined) {

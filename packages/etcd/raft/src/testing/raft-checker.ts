@@ -174,7 +174,6 @@ export class RaftChecker {
     this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
     view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
     this.#results.count('elections');
-    this.#results.tell(`${id} leads in term ${leaderTerm}`);
   }
 
   /** Checks the log entries and the commit index of a Ready. */

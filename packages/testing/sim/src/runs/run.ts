@@ -1,5 +1,4 @@
-// Runs one seed to completion. A failure reports the violated invariant and the events that
-// preceded it.
+// Runs one seed to completion. A failure reports the violated invariant.
 import { Violation } from '@corral/raft/testing';
 import type { Trace } from '@corral/raft/trace';
 import type { SimOptions } from '../options/options.js';
@@ -15,8 +14,6 @@ export type Failure = {
   readonly index: number | undefined;
   /** The time of the failure, in virtual milliseconds. */
   readonly at: number;
-  /** The last lines of the event log. */
-  readonly story: readonly string[];
 };
 
 export type Outcome = {
@@ -37,18 +34,11 @@ export type Outcome = {
 
 type RunOptions = Pick<SimulationOptions, 'change' | 'record'>;
 
-const recentEventsMax = 40;
 /** The pseudo-invariant that a failure names when the simulator itself has a bug. */
 export const simulatorInvariant = 'the simulation itself works';
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<Outcome> {
-  const recentEvents: string[] = [];
-  const onLog = (time: number, text: string): void => {
-    const line = `${(time / 1000).toFixed(4).padStart(9)} s  ${text}`;
-    recentEvents.push(line);
-    if (recentEvents.length > recentEventsMax) recentEvents.shift();
-  };
-  const sim = new Simulation({ ...options, seed, onLog });
+  const sim = new Simulation({ ...options, seed });
   let failure: Failure | undefined;
   let violation: Violation | undefined;
   // Treat an unhandled rejection as a violation, because it would terminate a real process.
@@ -66,7 +56,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
       error instanceof Violation ? error : new Violation(simulatorInvariant, stack);
     violation = new Violation(invariant, sim.nameNodes(detail), index);
     const { message } = violation;
-    failure = { seed, invariant, message, index, at: sim.loop.now, story: recentEvents };
+    failure = { seed, invariant, message, index, at: sim.loop.now };
   } finally {
     process.off('unhandledRejection', onRejection);
   }

@@ -35,8 +35,6 @@ export type SimulationOptions = {
   readonly seed: number;
   /** Adjusts the settings that the seed has chosen. */
   readonly change?: ((base: SimOptions, prng: Prng) => SimOptions) | undefined;
-  /** Called for each line of the event log. */
-  readonly onLog?: ((time: number, text: string) => void) | undefined;
   /** Records a trace, which keeps the entries at `pinnedIndex` in view. */
   readonly record?: { readonly pinnedIndex?: number | undefined } | undefined;
   /** Called for each response that a member sends to a client on another machine. */
@@ -64,9 +62,10 @@ export class Simulation implements MachineSupervisor {
   readonly loop = new EventLoop();
   readonly prng: Prng;
   readonly options: SimOptions;
-  readonly verdicts = new CheckResults((text) =>
-    this.#onLog?.(this.loop.now, this.nameNodes(text)),
-  );
+  readonly verdicts: CheckResults = new CheckResults((text) => {
+    // The event that has caused a violation must stay the last one.
+    if (this.verdicts.first === undefined) this.log(text);
+  });
   readonly hosts = new Map<string, string>();
   readonly recorder: TraceRecorder | undefined;
   readonly checkers: {
@@ -83,20 +82,18 @@ export class Simulation implements MachineSupervisor {
   readonly nemesis: Nemesis;
   readonly v3: V3Workload | undefined;
   readonly #workloads: readonly Workload[];
-  readonly #onLog: SimulationOptions['onLog'];
   readonly #onResponse: SimulationOptions['onResponse'];
   readonly #leaderQuorumChecker: LeaderQuorumChecker;
   #eventLoopChecker: EventLoopChecker | undefined;
   #lastId = 0;
   #clockOffsetMaxMs = 0;
 
-  constructor({ seed, change, onLog, record, onResponse }: SimulationOptions) {
+  constructor({ seed, change, record, onResponse }: SimulationOptions) {
     const nameOf = (id: string): string => this.hosts.get(id) ?? id;
     this.recorder = record && new TraceRecorder({ ...record, nameOf, now: () => this.loop.now });
     this.prng = seededPrng(seed);
     const seedOptions = drawOptions(this.prng.fork('options'));
     this.options = change?.(seedOptions, this.prng.fork('profile')) ?? seedOptions;
-    this.#onLog = onLog;
     this.#onResponse = onResponse;
     const { network: times, members, spares, watchers, fleet } = this.options;
     this.network = new Network(this.loop, {
@@ -194,7 +191,6 @@ export class Simulation implements MachineSupervisor {
   }
 
   log(text: string): void {
-    this.verdicts.tell(text);
     this.recorder?.begin(undefined, this.nameNodes(text));
   }
 
@@ -306,10 +302,13 @@ export class Simulation implements MachineSupervisor {
       await this.loop.runUntil(this.loop.now + pollIntervalMs);
       reason = this.#findRecoveryProblem(isAcknowledged);
     }
+    // A trace marks its last event as the violation, so these checks need events of their own.
+    this.log('the wait for the recovery ends');
     if (reason !== undefined) throw new Violation('all comes right when the faults end', reason);
     const { core, memberSpec } = this.leader ?? {};
     const term = core?.term;
     await this.loop.runUntil(this.loop.now + 3 * timeoutMs);
+    this.log('the final checks run');
     // A leader change is allowed if the old leader was removed, by an earlier request that was
     // committed only now.
     const isVoter =
