@@ -100,7 +100,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('the Raft view in a browser', (
       page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
         document.dispatchEvent(new Event('visibilitychange'))`);
     const status = page.locator('.raft [role=status]');
-    const release = Promise.withResolvers<void>();
+    const release = Promise.withResolvers<undefined>();
     await findRow('n1').waitFor();
     await (cause === 'Resume'
       ? page.locator('.raft').getByText('Pause', { exact: true }).click()
@@ -111,7 +111,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('the Raft view in a browser', (
 
     await page.locator('iframe:not(.current)').waitFor({ state: 'attached' });
     expect(await status.textContent()).toBe('Updating…');
-    release.resolve();
+    release.resolve(undefined);
     await status.getByText('Live.').waitFor();
   });
 
