@@ -17,7 +17,6 @@ import type {
   Sequence,
   SequenceClient,
   SequenceCluster,
-  SequenceResult,
 } from '../../src/check/sequences/sequence.js';
 import { runRounds } from '../../src/engine/runner.js';
 import { createFakeTarget } from '../support/fake-target.js';
@@ -96,9 +95,7 @@ it.for([
   'reports the result %s of the leases as %s if the deposed leader has stepped down',
   async ([kind, expected]) => {
     using _ = vi.spyOn(ExpiringLeases.prototype, 'start').mockResolvedValue();
-    using __ = vi
-      .spyOn(ExpiringLeases.prototype, 'verify')
-      .mockResolvedValue({ kind, reason: '' } as SequenceResult);
+    using __ = vi.spyOn(ExpiringLeases.prototype, 'verify').mockResolvedValue({ kind, reason: '' });
     const [cluster, client] = createFakes({ stepsDown: 'on resume' });
     vi.spyOn(cluster.waitFor, 'roles').mockResolvedValue({ leader: 'n1', followers: [] } as never);
 
