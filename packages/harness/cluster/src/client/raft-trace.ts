@@ -1,10 +1,13 @@
 // Collects the Raft events of a running cluster's members, for the dashboard and for failure reports.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { getAffectedNodes, takesDown } from '@corral/check/faults';
 import { makeDirs, raftEventsPath, systemClock, tryOrUndefined } from '@corral/kit';
 import { mergeEvents, renderTracePage } from '@corral/raft/trace';
 import type { MemberEvents, Trace, TraceEvent } from '@corral/raft/trace';
 import { formatEventTitle } from '../model/events/describe-event.js';
+import { formatList } from '../model/events/describe-fault.js';
+import type { ClusterEvent } from '../model/events/events.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import { membersOf } from '../model/status/status.js';
 import type { NodeStatus } from '../model/status/status.js';
@@ -46,12 +49,7 @@ export async function collectRaftTrace(
       return [];
     }),
   );
-  const toEvent = (atMs: number, note: string): TraceEvent => {
-    return { node: undefined, atMs, notes: [note], sent: [] };
-  };
-  const faults = history.events
-    .filter(({ kind }) => kind === 'fault' || kind === 'healed')
-    .map((event) => toEvent(event.at, formatEventTitle(event)));
+  const faults = listFaults(history.events);
   const marks =
     violatedAtMs === undefined
       ? []
@@ -76,6 +74,33 @@ export async function saveRaftTrace(
   makeDirs(dir);
   writeFileSync(path, renderTracePage(trace, savedMilestonesMax));
   return path;
+}
+
+function toEvent(atMs: number, note: string): TraceEvent {
+  return { node: undefined, atMs, notes: [note], sent: [] };
+}
+
+/** The daemon's events follow its list of active faults, which is not always what happens to the nodes. */
+function listFaults(events: readonly ClusterEvent[]): readonly TraceEvent[] {
+  const injected = new Set<number>();
+  const unhealed = new Set<number>();
+  return events.flatMap((event) => {
+    if (event.kind !== 'fault' && event.kind !== 'healed') return [];
+    const { at, fault, spec } = event;
+    if (fault === null) return toEvent(at, formatEventTitle(event));
+    if (event.kind === 'fault' && injected.has(fault)) {
+      unhealed.add(fault);
+      return toEvent(at, `Healing the ${spec.kind} fault has failed`);
+    }
+    injected.add(fault);
+    const downNodes = getAffectedNodes(spec).filter((node) => takesDown(spec, node));
+    if (event.kind === 'fault' || downNodes.length === 0)
+      return toEvent(at, formatEventTitle(event));
+    // The daemon drops the fault of a node that has failed to start, which is not a second healing.
+    if (unhealed.delete(fault)) return [];
+    // The node is not "back": it has yet to start, or another fault or action keeps it down.
+    return toEvent(at, `The ${spec.kind} fault on ${formatList(downNodes)} is lifted`);
+  });
 }
 
 /** Returns the member's events with times from this host's clock, or the reason why there are none. */
