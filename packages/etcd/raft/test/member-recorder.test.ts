@@ -16,21 +16,45 @@ function startFollower(now = () => 5) {
   };
   const core = new RaftNode({ ...defaultConfig, id: 'a', random: { next: () => 0 } }, recovered);
   const recorder = new MemberRecorder(core, recovered, { now, wallTime: () => 1_000 });
-  const receive = (...messages: Message[]): void => {
-    for (const message of messages) {
-      core.step(message);
-      recorder.received(message);
-    }
-    while (core.hasReady()) {
-      const ready = core.ready();
-      recorder.readied(ready);
+  const step = (message: Message): void => {
+    const hadReady = core.hasReady();
+    core.step(message);
+    recorder.received(message, hadReady);
+  };
+  /** Returns a function that completes the save of the Ready. */
+  const takeReady = (): (() => void) => {
+    const ready = core.ready();
+    recorder.readied(ready);
+    return () => {
+      const hadReady = core.hasReady();
       core.saved(ready.number);
-      recorder.saved(ready.number, ready.messagesAfterSave);
-    }
+      recorder.saved(ready.number, ready.messagesAfterSave, hadReady);
+    };
+  };
+  const receive = (...messages: Message[]): void => {
+    for (const message of messages) step(message);
+    while (core.hasReady()) takeReady()();
   };
   const describeSteps = (uncutMax = Infinity): string =>
-    formatSteps({ source: '', ...recorder.read() }, uncutMax).join('\n');
-  return { recorder, receive, describeSteps };
+    formatSteps({ source: '', ...recorder.read(), live: { absent: {} } }, uncutMax).join('\n');
+  return { core, recorder, step, takeReady, receive, describeSteps };
+}
+
+/** Hosts "a" as the leader of term 2, with the entry 2/2 committed. */
+function startLeader() {
+  const member = startFollower();
+  const vote = { kind: 'voteReply', from: 'b', to: 'a', term: 2, granted: true } as const;
+  member.core.campaign();
+  member.receive();
+  member.receive({ ...vote, preVote: true });
+  member.receive({ ...vote, preVote: false });
+  member.receive(accepted(2));
+  return member;
+}
+
+function accepted(index: number): Message {
+  const hint = { hintIndex: 0, hintTerm: 0 };
+  return { kind: 'appendReply', from: 'b', to: 'a', term: 2, accepted: true, index, ...hint };
 }
 
 function append(term: number, [prevIndex, prevTerm]: [number, number], count = 1): Message {
@@ -67,15 +91,80 @@ describe('MemberRecorder', () => {
     ]);
   });
 
-  it('attributes a replacement to its append, also if the new entries fill the end of the log', () => {
+  it('shows a replacement after its append, also if the new entries fill the end of the log', () => {
     const { receive, describeSteps } = startFollower();
     receive(append(2, [1, 1], 2));
 
     receive(append(3, [1, 1], 100), heartbeat);
 
     expect(describeSteps()).toMatch(
-      /\[2\/3 … 101\/3\].*from index 2 .*deletes 2\/2 3\/2, appends 2\/3/,
+      /\[2\/3 … 101\/3\][^]*from index 2 .*deletes 2\/2 3\/2, appends 2\/3/,
     );
+  });
+
+  it('shows the effects of several messages in a step of their own, after all of them', () => {
+    const { receive, describeSteps } = startLeader();
+    const last = { lastIndex: 2, lastTerm: 2, preVote: false, transfer: true };
+
+    receive(
+      { kind: 'voteRequest', from: 'c', to: 'a', term: 3, ...last },
+      { ...accepted(2), term: 3 },
+    );
+
+    expect(describeSteps()).toMatch(
+      /vote\? term 3 [^=]*\n.*accepted term 3 up to 2\n.* a +follower in term 3, votes for c\n/,
+    );
+  });
+
+  it.each(['before', 'after'])('does not attribute a proposal to a message %s it', (order) => {
+    const { core, step, receive, describeSteps } = startLeader();
+    core.propose(secret);
+    receive();
+
+    if (order === 'before') step(accepted(3));
+    core.propose(secret);
+    if (order === 'after') step(accepted(3));
+    receive();
+
+    expect(describeSteps()).toMatch(/accepted term 2 up to 3\n.* a +appends 4\/2, commits 3\/2\n/);
+  });
+
+  it('shows that a commit waited for the own save, and keeps its acknowledgment in a cut trace', () => {
+    const { core, step, takeReady, receive, describeSteps } = startLeader();
+    core.propose(secret);
+    const completeSave = takeReady();
+
+    step(accepted(3));
+    completeSave();
+    receive();
+    for (let i = 0; i < 10; i += 1) receive(accepted(2));
+
+    expect(describeSteps(0)).toMatch(/up to 3\n.*finishes a save => commits 3\/2\n/);
+  });
+
+  it('keeps the message of a batch that changed the term as long as the change', () => {
+    const { receive, describeSteps } = startLeader();
+    receive(heartbeat, { ...heartbeat, commit: 2 });
+
+    for (let index = 2; index < 500; index += 1)
+      receive(append(3, [index, index === 2 ? 2 : 3]), heartbeat);
+
+    expect(describeSteps()).toMatch(/heartbeat term 3 commit 1\n.* a +follower in term 3/);
+  });
+
+  it('names a proposal and a timer as causes', () => {
+    const { core, recorder, receive, describeSteps } = startLeader();
+    core.propose(secret);
+    receive();
+
+    while (core.role === 'leader') {
+      core.tick();
+      recorder.timerFired(false);
+      receive();
+    }
+
+    expect(describeSteps()).toContain('takes a proposal => appends 3/2\n');
+    expect(describeSteps()).toContain('times out => follower in term 2\n');
   });
 
   it('does not show the entries of a replacement as durable until they are saved', () => {
@@ -144,7 +233,7 @@ describe('MemberRecorder', () => {
     const { recorder } = startFollower();
     const message = { kind: 'gossip', from: 'b', to: 'a', term: 3, data: secret };
 
-    recorder.received(message as unknown as Message);
+    recorder.received(message as unknown as Message, false);
     message.term = 99;
 
     expect(recorder.read().events.at(-1)?.received).toEqual({

@@ -114,6 +114,7 @@ export class ScriptedHost {
       stats: { onSend: () => undefined },
       recorder: {
         received: ({ kind }) => void recorderCalls.push(`received ${kind}`),
+        timerFired: () => undefined,
         readied: ({ number }) => void recorderCalls.push(`readied ${number}`),
         saved: (number, messages) =>
           void recorderCalls.push(`saved ${number}, sent ${formatKinds(messages)}`),

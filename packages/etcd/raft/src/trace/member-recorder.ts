@@ -43,8 +43,11 @@ export class MemberRecorder {
   #state: CompactState;
   #sequence = 0;
   #followUpsLeft = 0;
-  /** The received message to which the next Ready is attributed. */
-  #pending: Message | undefined;
+  /** The input that is the only cause of the next Ready so far. */
+  #pending: StoredEvent | undefined;
+  #isPendingMilestone = false;
+  /** The core after the latest input. An unreported input, such as a proposal, can only raise the numbers in `sum`. */
+  readonly #seen = { role: '', term: 0, sum: 0 };
   /** The number and the last log index of each Ready that is being saved. */
   #unsaved: { readonly number: number; readonly index: number }[] = [];
 
@@ -54,21 +57,28 @@ export class MemberRecorder {
     this.#core = core;
     this.#clock = clock;
     this.#state = { role, term, vote, commit, firstIndex, lastIndex, stableIndex, termStarts };
-    this.#store({ ...this.#createEvent(undefined), note: 'starts' }, true);
+    this.#store(this.#createEvent(undefined, 'starts'), true);
   }
 
-  /** Call this after the core has processed `message`. */
-  received(message: Message): void {
-    let completed: Message | undefined = withoutData(message);
-    // Several messages may share one Ready. A heartbeat is the least likely cause of its changes.
-    if (this.#core.hasReady() && (this.#pending === undefined || !isHeartbeat(message)))
-      [completed, this.#pending] = [this.#pending, completed];
-    if (completed !== undefined) this.#store(this.#createEvent(completed), false);
+  /** Call this after the core has processed `message`. `hadReady` is whether it had a Ready before that. */
+  received(message: Message, hadReady: boolean): void {
+    this.#addInput(this.#createEvent(withoutData(message)), hadReady);
+  }
+
+  /** Call this after a tick. It is recorded only if it has changed the role. */
+  timerFired(hadReady: boolean): void {
+    if (!hadReady && this.#core.role !== this.#state.role)
+      this.#addInput(this.#createEvent(undefined, 'times out'), false);
   }
 
   readied({ number, entries, snapshot, soft, messages, mustSync }: Ready): void {
     const { role, term, commit, lastIndex } = this.#core;
-    const event = this.#createEvent(this.#pending);
+    if (role !== this.#seen.role || term + commit + lastIndex !== this.#seen.sum)
+      this.#storePending();
+    const isProposal =
+      role === 'leader' && !soft && entries.length > 0 && commit === this.#state.commit;
+    const event =
+      this.#pending ?? this.#createEvent(undefined, isProposal ? 'takes a proposal' : undefined);
     this.#pending = undefined;
     let { vote, firstIndex, stableIndex, termStarts } = this.#state;
     if (soft !== undefined) ({ vote } = soft);
@@ -90,11 +100,12 @@ export class MemberRecorder {
       this.#state = { role, term, vote, commit, firstIndex, lastIndex, stableIndex, termStarts };
     event.after = this.#state;
     if (messages.length > 0) event.sent = messages.map(withoutData);
-    this.#store(event, soft !== undefined || event.note !== undefined);
+    this.#store(event, (soft ?? snapshot ?? event.replacedIndex) !== undefined);
   }
 
   /** Records that the Readys up to `number` are durable, and the messages that waited for them. */
-  saved(number: number, messages: readonly Message[]): void {
+  saved(number: number, messages: readonly Message[], hadReady: boolean): void {
+    this.#storePending();
     const event = this.#createEvent(undefined);
     let { stableIndex } = this.#state;
     while ((this.#unsaved[0]?.number ?? Infinity) <= number)
@@ -103,6 +114,9 @@ export class MemberRecorder {
     event.after = this.#state;
     if (messages.length > 0) event.sent = messages.map(withoutData);
     this.#store(event, false);
+    // A leader counts its own copy only once it is durable, which may be after the acknowledgments.
+    if (!hadReady && this.#core.commit !== this.#state.commit)
+      this.#addInput(this.#createEvent(undefined, 'finishes a save'), false);
   }
 
   /** Returns the events, with member IDs in place of names. */
@@ -140,7 +154,25 @@ export class MemberRecorder {
     return { nowMs, events };
   }
 
-  #createEvent(received: Message | undefined): StoredEvent {
+  /** If several inputs share a Ready, each is stored without effects, and the Ready follows as its own event. */
+  #addInput(event: StoredEvent, hadReady: boolean): void {
+    this.#storePending();
+    this.#pending = event;
+    const { role, term, commit, lastIndex } = this.#core;
+    // The cause of a new role or term must be kept as long as that change.
+    this.#isPendingMilestone = role !== this.#seen.role || term !== this.#seen.term;
+    this.#seen.role = role;
+    this.#seen.term = term;
+    this.#seen.sum = term + commit + lastIndex;
+    if (hadReady || !this.#core.hasReady()) this.#storePending();
+  }
+
+  #storePending(): void {
+    if (this.#pending !== undefined) this.#store(this.#pending, this.#isPendingMilestone);
+    this.#pending = undefined;
+  }
+
+  #createEvent(received: Message | undefined, note?: string): StoredEvent {
     this.#sequence += 1;
     return {
       sequence: this.#sequence,
@@ -149,7 +181,7 @@ export class MemberRecorder {
       before: this.#state,
       after: this.#state,
       sent: noMessages,
-      note: undefined,
+      note,
       replacedIndex: undefined,
     };
   }

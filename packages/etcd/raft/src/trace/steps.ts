@@ -22,7 +22,7 @@ export type Step = {
 const keptMax = 12;
 
 export function listSteps(
-  { events, violation }: Trace,
+  { events, violation, live }: Trace,
   // A scenario has no times. Its author has asked for each step, so it is cut much later.
   uncutMax = events[0]?.atMs === undefined ? 1_000 : 80,
   milestonesMax = keptMax,
@@ -52,7 +52,7 @@ export function listSteps(
     if (text === '' && effects === '' && sent.length === 0) continue;
     const commitsIndex: boolean = !isCommitted && (state?.commit ?? 0) >= index;
     isCommitted ||= commitsIndex;
-    const fallback = sent[0] === undefined || effects !== '' ? '' : `sends ${sent[0].text}`;
+    const fallback = effects === '' ? describeSent(event) : '';
     const number = steps.length + 1;
     const step = { number, event, sender, text: text || fallback, effects, states, commitsIndex };
     steps.push(step);
@@ -78,8 +78,27 @@ export function listSteps(
     ...culpritSteps,
     ...steps.slice(-5),
   ];
-  const keptEvents = new Set(kept.flatMap(({ event, sender }) => [event, sender]));
+  const causes = live === undefined ? [] : kept.flatMap((step) => listPossibleCauses(step, steps));
+  const keptEvents = new Set([...kept, ...causes].flatMap(({ event, sender }) => [event, sender]));
   return steps.filter(({ event }) => keptEvents.has(event));
+}
+
+/** A running member shows the effects of a batch or a save in a later step than the messages that led to them. */
+function listPossibleCauses(
+  { number, event, text, effects }: Step,
+  steps: readonly Step[],
+): readonly Step[] {
+  if (event.received || effects === '' || (text !== '' && !/commits|deletes/.test(effects)))
+    return [];
+  const earlier = steps.slice(0, number - 1).filter((step) => step.event.node === event.node);
+  const batch = earlier.slice(earlier.findLastIndex((step) => step.effects !== '') + 1);
+  return batch.filter((step) => step.event.received !== undefined).slice(-4);
+}
+
+function describeSent({ sent }: TraceEvent): string {
+  const peers = sent.filter(({ text }) => text === sent[0]?.text).map(({ peer }) => peer);
+  const rest = sent.length > peers.length ? ` (and ${sent.length - peers.length} more)` : '';
+  return sent[0] === undefined ? '' : `sends to ${peers.join(', ')}: ${sent[0].text}${rest}`;
 }
 
 /** Returns a sentence if the trace was cut, or else nothing. */

@@ -73,7 +73,7 @@ type RaftHostOptions = {
   readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'stats' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly stats: Pick<RaftStats, 'onSend'>;
-  readonly recorder: Pick<MemberRecorder, 'received' | 'readied' | 'saved'>;
+  readonly recorder: Pick<MemberRecorder, 'received' | 'timerFired' | 'readied' | 'saved'>;
   readonly applier: HostApplier;
   readonly snapshotter: Pick<Snapshotter, 'onInstalled' | 'maybeStart'>;
   readonly clock: Clock;
@@ -207,8 +207,9 @@ export class RaftHost {
 
   step(message: Message): void {
     this.#guard(() => {
+      const hadReady = this.#options.core.hasReady();
       this.#options.core.step(message);
-      this.#options.recorder.received(message);
+      this.#options.recorder.received(message, hadReady);
     });
     if (this.#options.core.hasReady()) this.schedule();
   }
@@ -237,7 +238,8 @@ export class RaftHost {
 
   #onTick(): void {
     this.#guard(() => {
-      const { core, listener } = this.#options;
+      const { core, listener, recorder } = this.#options;
+      const hadReady = core.hasReady();
       this.#watchdog.tick();
       // Block the loop during an overdue save, unless it saves only the commit index, which etcd does not sync.
       // Unblock the loop for one tick after each sync, so that peers do not see a save with several syncs as
@@ -247,6 +249,7 @@ export class RaftHost {
       this.#isBlocked = isOverdue;
       if (isOverdue) this.#ticksUntilIdleFlush = slowDiskIdleFlushTicks;
       else core.tick();
+      recorder.timerFired(hadReady);
       this.#chunkSenders.clear();
       listener.onTick();
       this.#ticksUntilIdleFlush -= 1;
@@ -372,8 +375,9 @@ export class RaftHost {
       // loop, leave that to the loop's next run, which first adds the entries that have waited in the core.
       if (!this.#isBlocked) this.#saveQueue.flush();
       this.#isBlocked = false;
+      const hadReady = this.#options.core.hasReady();
       this.#options.core.saved(readyNumber);
-      this.#options.recorder.saved(readyNumber, messages);
+      this.#options.recorder.saved(readyNumber, messages, hadReady);
       this.#send(messages);
     });
     this.schedule();
