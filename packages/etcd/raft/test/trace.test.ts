@@ -116,3 +116,25 @@ it('formats only the numbers and booleans of a kind of message that it does not 
 
   expect(formatMessage(message as unknown as Message)).toBe('kind gossip term 3 id 4 isNew true');
 });
+
+it('names the recipients of the message that a step shows, and counts the other messages', () => {
+  const sent = ['a', 'b', 'a'].map((text, i) => ({ peer: `n${i + 2}`, text }));
+
+  const [step] = listSteps({ source: '', events: [{ node: 'n1', notes: [], sent }] });
+
+  expect(step?.text).toBe('sends to n2, n4: a (and 1 more)');
+});
+
+it('has the whole text of a step as its title, because a narrow window cuts it off', () => {
+  expect(renderTracePage(record(...election))).toContain(
+    'title="n1 receives from n2: vote? term 2 last 2/1 → follower in term 2, votes for n2"',
+  );
+});
+
+it.each(['preCandidate', '"saved"', '"…"'])('explains %s in the legend', (term) => {
+  expect(
+    renderTracePage(record(...election))
+      .split('</section>')
+      .at(-1),
+  ).toContain(term);
+});

@@ -4,7 +4,7 @@ import { describeCut, listSteps } from './steps.js';
 import type { Step } from './steps.js';
 import type { MemberState, Trace } from './trace.js';
 
-const [laneWidth, rowHeight, logColumnsMax] = [52, 26, 12];
+const [laneWidth, logColumnsMax] = [52, 12];
 
 const style = `
 body { margin: 16px 20px; font: 14px/1.4 system-ui, sans-serif; color: #1c2430; background: #fff }
@@ -12,27 +12,34 @@ h1 { margin: 0; font-size: 20px } h2 { margin: 0 0 8px; font-size: 15px } p { ma
 small, th, time { color: #566173; font-weight: 400 } .bad { color: #b3141c } .detail { white-space: pre-wrap }
 main { display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 20px; margin-top: 12px; align-items: start }
 #steps { position: relative; padding-bottom: 40px } svg { position: absolute; pointer-events: none } svg text { font-weight: 600; text-anchor: middle }
-label { display: flex; gap: 4px; height: ${rowHeight}px; line-height: ${rowHeight}px; white-space: nowrap; overflow: hidden; cursor: pointer }
+label { display: flex; gap: 4px; height: var(--row); align-items: center; white-space: nowrap; overflow: hidden; cursor: pointer }
 label span { overflow: hidden; text-overflow: ellipsis; min-width: 4ch }
 label small { flex: none; min-width: 24px } label:hover { background: #f1f4f8 } label:has(:checked) { background: #dde8fb }
-input { position: absolute; opacity: 0 } mark { align-self: center; line-height: 1.4; padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
+input { position: absolute; opacity: 0 } mark { line-height: 1.4; padding: 1px 6px; border-radius: 4px; background: #b3141c; color: #fff }
 line, circle { stroke: #34435a } .lane { stroke: #c5ccd8; stroke-width: 2 } .lane.down { stroke: none } .lane.stale { stroke-dasharray: 2 4 }
 .lane.leader { stroke: #e59a00; stroke-width: 7 } .lane.candidate, .lane.preCandidate { stroke: #6c9be8; stroke-width: 4 }
 aside { position: sticky; top: 12px; width: min-content; min-width: 380px; padding: 12px; border: 1px solid #c5ccd8; border-radius: 6px }
 section { display: none } table { border-spacing: 3px; margin-bottom: 8px } td, th { padding: 2px 4px; text-align: center }
 .entry { min-width: 18px; border: 2px dashed #7b8698 } .committed { border: 2px solid #1c2430; font-weight: 700 }
-.marked { outline: 2px solid #b3141c } .entry small { display: block; white-space: nowrap }`;
+.marked { outline: 2px solid #b3141c } .entry small { display: block; white-space: nowrap }
+.live { font-size: 13px } .live label span { white-space: normal; line-height: 16px; max-height: var(--row) }
+.live table { border-spacing: 1px } .live td, .live th { padding: 2px } .live .entry { min-width: 12px }`;
 
 const legend = `<p><small>A box is a log entry, and shows its term. A solid box is committed.
 In the steps, 2/3 is the entry at index 2 from term 3.
+"…" stands for entries that exist but are not shown. The column "saved" is the last index on the member's disk.
+A preCandidate asks with "pre-vote?" whether it could win, before it starts a new term.
 "vote?" is RequestVote, and "append" and "heartbeat" are AppendEntries.
 A member's line is orange while it leads, and blue while it campaigns.
 Only messages that arrived have an arrow. Click a step, and then use the arrow keys.</small></p>`;
+const liveLegend = `<p><small>A step with effects but no cause has several inputs, such as the messages before it, or one that is not recorded, such as a closed connection.</small></p>`;
 
 /** `milestonesMax` is the number of faults and changes of role that a long trace keeps. */
 export function renderTracePage(trace: Trace, milestonesMax?: number): string {
   const { source, violation, live } = trace;
   const steps = listSteps(trace, undefined, milestonesMax);
+  // The steps of a running cluster have times and longer logs, so each gets room for two lines.
+  const rowHeight = live === undefined ? 26 : 34;
   const names = steps.flatMap(({ event, states }) => [event.node ?? [], [...states.keys()]].flat());
   const nodes = [...new Set(names)].sort();
   const title = escape(violation === undefined ? 'Raft trace' : `Violated: ${violation.invariant}`);
@@ -46,8 +53,14 @@ export function renderTracePage(trace: Trace, milestonesMax?: number): string {
     const commitMark = commitsIndex ? `<mark>entry ${violation?.index} is committed</mark> ` : '';
     const violationMark = isViolation ? '<mark>violation</mark> ' : '';
     const time = live === undefined ? '' : `<time>${formatTime(event.atMs, trace)}</time> `;
-    return `<label style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${step === selected ? selection : ''}><small>${number}</small>
-${time}${commitMark}${violationMark}<span>${escape(event.node ?? '')} ${escape(text)}</span> <b>${effects === '' ? '' : `→ ${escape(effects)}`}</b></label>`;
+    const cause = escape(`${event.node ?? ''} ${text}`);
+    const result = effects === '' ? '' : `→ ${escape(effects)}`;
+    const content =
+      live === undefined
+        ? `<span>${cause}</span> <b>${result}</b>`
+        : `<span>${cause} <b>${result}</b></span>`;
+    return `<label title="${cause} ${result}" style="padding-left: ${nodes.length * laneWidth}px"><input type="radio" name="step" id="s${i}"${step === selected ? selection : ''}><small>${number}</small>
+${time}${commitMark}${violationMark}${content}</label>`;
   });
   const panels = steps.map((step, i) => renderPanel(step, i, trace));
   return `<!doctype html>
@@ -56,11 +69,15 @@ ${time}${commitMark}${violationMark}<span>${escape(event.node ?? '')} ${escape(t
 <h1${violation === undefined ? '' : ' class="bad"'}>${title}</h1>
 <p>${escape(violation?.guarantee ?? '')}</p><p class="detail"><b>${escape(violation?.detail ?? '')}</b></p>
 <p><small>${escape(source)}</small> <b>${describeCut(steps).join('')}</b></p>
-<main><div id="steps">${renderDiagram(steps, nodes)}<div style="height: ${rowHeight}px"></div>${rows.join('\n')}</div>
-<aside>${panels.join('\n')}${legend}</aside></main></html>\n`;
+<main${live === undefined ? '' : ' class="live"'} style="--row: ${rowHeight}px"><div id="steps">${renderDiagram(steps, nodes, rowHeight)}<div style="height: ${rowHeight}px"></div>${rows.join('\n')}</div>
+<aside>${panels.join('\n')}${legend}${live === undefined ? '' : liveLegend}</aside></main></html>\n`;
 }
 
-function renderDiagram(steps: readonly Step[], nodes: readonly string[]): string {
+function renderDiagram(
+  steps: readonly Step[],
+  nodes: readonly string[],
+  rowHeight: number,
+): string {
   const x = (node = ''): number => (nodes.indexOf(node) + 0.5) * laneWidth;
   const y = (row: number): number => (row + 1.5) * rowHeight;
   const heads = [16, y(steps.length) + 16].flatMap((top) =>
