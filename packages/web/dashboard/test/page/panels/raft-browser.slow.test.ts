@@ -69,7 +69,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('the Raft view in a browser', (
     await cluster.heal();
 
     const steps = page.frameLocator('iframe.current').locator('label');
-    await steps.filter({ hasText: new RegExp(`${name} receives .* deletes \\d+/\\d+`) }).waitFor();
+    await steps
+      .filter({ hasText: new RegExp(`${name} .*replaces its entries .* deletes \\d+/\\d+`) })
+      .waitFor();
     await uncommitted.first().waitFor({ state: 'detached' });
   });
 
