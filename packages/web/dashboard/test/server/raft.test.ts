@@ -48,8 +48,8 @@ it('marks a member whose version has no record of events', async () => {
   expect(page).toContain('serves no Raft events (HTTP 404)');
 });
 
-it('corrects the times of a member whose clock is wrong', async () => {
-  const nowMs = Date.now() + 43_200_000;
+it.for([6, -6])('corrects the times of a member whose clock is off by %i hours', async (hours) => {
+  const nowMs = Date.now() + hours * 3_600_000;
   const events = [{ node: 'n1', atMs: nowMs, notes: ['starts'], sent: [] }];
 
   const page = await getPageWithMember((_request, response) =>
