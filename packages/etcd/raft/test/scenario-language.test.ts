@@ -37,7 +37,6 @@ describe('a wrong script', () => {
     ['', 'the script has no "cluster" line'],
     ['campaign n1', 'a script starts with its only "cluster" line'],
     ['cluster n1 n2', 'write a member with an empty log as "n1="'],
-    ['\uFFFD\uFFFDc\0l\0', 'a.txt: the file has NUL characters. Save it as UTF-8'],
     ['cluster n1=2,1', 'give each member the ascending terms of its log'],
     ['cluster n1=1,3 n2=2,3', 'logs must match up to an entry that they share'],
     [

@@ -17,8 +17,6 @@ export function runScript(
   script: string,
   file: string,
 ): { text: string; trace: Trace; skipped: string[] } {
-  if (script.includes('\0'))
-    throw new ScriptError(`${file}: the file has NUL characters. Save it as UTF-8`);
   const scenario = new Scenario();
   const output: string[] = (scenario.output = []);
   const recorder = (scenario.recorder = new TraceRecorder());

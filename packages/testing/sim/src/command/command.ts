@@ -1,5 +1,6 @@
 // Runs a corral-sim command. Results go to stdout, and progress goes to stderr.
-import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { decodeText, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ScriptError, runScript } from '@corral/raft/scenario';
 import { Violation } from '@corral/raft/testing';
@@ -44,11 +45,16 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   return code === exitCode.ok ? runSimulation(half, context) : code;
 }
 
+function readScript(file: string): string {
+  try {
+    return decodeText(readFileSync(file));
+  } catch (cause) {
+    throw new ScriptError(`cannot read the script ${file}: ${errorMessage(cause)}`, { cause });
+  }
+}
+
 function runFile(command: Command, context: CommandContext): number {
-  const stats = statSync(command.file, { throwIfNoEntry: false });
-  if (stats === undefined || stats.isDirectory())
-    throw new ScriptError(`${command.file} is not a file. Give run the path of a script`);
-  const { text, trace, skipped } = runScript(readFileSync(command.file, 'utf8'), command.file);
+  const { text, trace, skipped } = runScript(readScript(command.file), command.file);
   for (const line of skipped) context.err(`${line}\n`);
   const { text: explanation, files } = explain(trace, command.outDir);
   printResult(

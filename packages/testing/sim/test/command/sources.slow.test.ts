@@ -75,9 +75,9 @@ it.each([
 
 it('rejects a wrong script with its file and line', () => {
   const scriptFile = join(repositoryCopy, 'wrong.txt');
-  writeFileSync(scriptFile, 'cluster n1=\ncampaign n2\n');
+  writeFileSync(scriptFile, '\uFEFFcluster n1=\r\ncampaign n2\r\n', 'utf16le');
 
-  expect(run('corral-sim', 'run', outDir).stderr).toContain(`${outDir} is not a file`);
+  expect(run('corral-sim', 'run', outDir).stderr).toContain(`cannot read the script ${outDir}`);
   expect(run('corral-sim', 'search', '--out', scriptFile).stderr).toMatch(/^corral-sim: EEXIST/);
   expect(run('corral-sim', 'run', scriptFile)).toMatchObject({
     status: 2,
