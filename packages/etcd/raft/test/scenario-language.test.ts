@@ -103,6 +103,10 @@ describe('commands', () => {
 
 describe('the correct core', () => {
   it.each([
+    [
+      'replicates a long log one entry at a time',
+      `cluster n1=${'1,'.repeat(400)}1 n2= n3= n4= n5= set.maxAppendBytes=1\ncampaign n1\nrun`,
+    ],
     ['has many messages in flight', 'cluster n1= n2= n3=\ntick n1 10000\nrun'],
     [
       'starts with a term that only one member has entries of',

@@ -147,7 +147,10 @@ export class Scenario {
 
   /** Delivers messages until none are in flight. */
   run(): void {
-    for (let stepsLeft = stepsMax + 10 * this.queue.length; stepsLeft > 0; stepsLeft -= 1) {
+    // A correct core needs a few messages for each one in flight, and for each entry that a member lacks.
+    const lastIndex = Math.max(0, ...this.members.values().map(({ core }) => core.lastIndex));
+    const work = this.queue.length + lastIndex * this.members.size;
+    for (let stepsLeft = stepsMax + 10 * work; stepsLeft > 0; stepsLeft -= 1) {
       const message = this.queue.shift();
       if (message === undefined) return;
       this.deliver(message);
