@@ -22,6 +22,7 @@ export default class SummaryReporter {
   #result = {
     passed: 0,
     skipped: 0,
+    extras: 0,
     failures: /** @type {string[]} */ ([]),
     proven: /** @type {string[]} */ ([]),
     durations: /** @type {Record<string, number>} */ ({}),
@@ -39,14 +40,14 @@ export default class SummaryReporter {
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
       else if (result.passed + result.failures.length + result.skipped > 0)
-        process.stdout.write(formatSuiteSummary(result));
+        process.stdout.write(formatSuiteSummary(result, result.extras));
     });
   }
 
   /** @param {readonly TestModule[]} testModules @param {readonly SerializedError[]} unhandledErrors */
   onTestRunEnd(testModules, unhandledErrors) {
     // In watch mode, the summary describes the last run.
-    Object.assign(this.#result, { passed: 0, skipped: 0, failures: [], proven: [] });
+    Object.assign(this.#result, { passed: 0, skipped: 0, extras: 0, failures: [], proven: [] });
     const result = this.#result;
     for (const error of unhandledErrors) this.#addFailure('unhandled error', error);
     for (const testModule of testModules) {
@@ -60,6 +61,7 @@ export default class SummaryReporter {
         const outcome = test.result();
         const { state } = outcome;
         if (state === 'skipped' && outcome.note !== undefined) this.#skipReasons.add(outcome.note);
+        if (state === 'skipped' && outcome.note?.startsWith('an extra of ')) result.extras += 1;
         if (state === 'failed') this.#addFailure(`${file} > ${test.fullName}`, outcome.errors[0]);
         else result[state === 'passed' ? state : 'skipped'] += 1;
         if (state === 'passed' && testModule.project.name === 'smoke')

@@ -83,13 +83,15 @@ export function formatSummary(result, isPartialRun) {
  * skipped, the last line names them, so that nobody takes the counts for a full pass.
  *
  * @param {Result} result
+ * @param {number} extras The number of tests that were skipped because they test one of Corral's extras
  */
-export function formatSuiteSummary(result) {
+export function formatSuiteSummary(result, extras = 0) {
   const prefix = 'not covered: ';
   const notTested = result.notTested.filter((note) => !note.startsWith(prefix));
   const subjects = result.notTested
     .filter((note) => note.startsWith(prefix))
     .map((note) => note.slice(prefix.length));
   const lastLine = subjects.length === 0 ? '' : `${prefix}${subjects.sort().join(', ')}\n`;
-  return formatSummary({ ...result, notTested }, false) + lastLine;
+  const summary = formatSummary({ ...result, notTested }, false) + lastLine;
+  return extras === 0 ? summary : `${summary.trimEnd()} (${extras} skipped as Corral's extras)\n`;
 }

@@ -51,6 +51,7 @@ it('names the components that a suite did not cover in its last line', () => {
     `${noEngineReason}\nfailed: a.test.ts > it ends: timed out\n3 passed, 1 failed\nnot covered: flannel, fleet\n`,
   );
   expect(formatSuiteSummary(failingRun)).toMatch(/\n3 passed, 1 failed\n$/);
+  expect(formatSuiteSummary(failingRun, 4)).toMatch(/1 failed \(4 skipped as Corral's extras\)\n$/);
 });
 
 it('writes the counts, failures, skip reasons, durations and passed smoke tests to the result file', () => {

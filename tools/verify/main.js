@@ -20,7 +20,7 @@ Runs what is relevant to your change, cheapest first, and stops at the first fai
   --since COMMIT  Compare with this commit (default: main; on main, its upstream or HEAD)
   --plan          Only print the steps`;
 /** With these, a step would pass although it has tested other code, or less. */
-const conflictingVariables = ['CORRAL_STORE', 'CORRAL_API'];
+const conflictingVariables = ['CORRAL_STORE', 'CORRAL_REPLACE', 'CORRAL_API'];
 const resultFile = join(root, `.cache/tests/verify-${process.pid}.json`);
 
 // nx sets this variable, which would put color codes into logs.

@@ -49,8 +49,13 @@ test.concurrent('a lagging follower catches up before it serves a linearizable r
 test.concurrent('a worker does not repeat a write whose response was lost', async ({
   cluster,
   client,
+  skip,
 }) => {
-  await expectPass(loseResponseToWorker, cluster, client);
+  const result = await runSequence(loseResponseToWorker, cluster, client);
+  if (result.kind === 'passed') return;
+  // Another proxy may keep no idle connections, without which no response can be lost.
+  skip(result.kind === 'not-covered' && cluster.plan.replace?.proxy !== undefined, result.reason);
+  expect.fail(`${result.kind}: ${result.reason}`);
 });
 
 async function expectPass(...args: Parameters<typeof runSequence>): Promise<void> {

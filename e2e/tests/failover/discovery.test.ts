@@ -2,17 +2,20 @@
 import { expect, failoverTest, getClientUrl, test as clusterTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes, readMemberLog } from '../../support/helpers.js';
+import { findOtherStoreSkip } from './support/first-boot.js';
 import { runScript } from './support/machines.js';
 import { expectRejection, expectValue } from './support/assertions.js';
 
 const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
 
+/** The original service only accepts 32 hexadecimal digits. */
+const publicToken = '3'.repeat(32);
 const memberConfig = {
   file: 'member.yaml',
   text: `#cloud-config
 coreos:
   etcd2:
-    discovery: https://discovery.etcd.io/three-members
+    discovery: https://discovery.etcd.io/${publicToken}
     advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://$private_ipv4:2379
@@ -45,7 +48,7 @@ failoverTest
       const v2 = await cluster.client({ node: 'n1' });
       const members = await v2.members.list().finally(() => v2.close());
       expect(members, 'n1 does not list exactly the three members of the token').toHaveLength(3);
-      const registrations = await listRegistrations(`${await findService(cluster)}/three-members`);
+      const registrations = await listRegistrations(`${await findService(cluster)}/${publicToken}`);
       expect(
         new Set(registrations),
         "the token's registrations differ from the members that n1 lists",
@@ -59,7 +62,7 @@ failoverTest
 clusterTest.concurrent(
   'members that are restarted or lose power while they wait for their peers still found the cluster',
   async ({ cluster, seed, skip }) => {
-    skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
+    skip(...findOtherStoreSkip());
     const nodes = ['n1', 'n2', 'n3'];
     const { discovery } = await cluster.status({ units: false });
     const url = `${await findService(cluster)}/${discovery?.token ?? ''}`;
@@ -159,6 +162,32 @@ test.concurrent('tokens and registrations survive a restart of the discovery ser
   await expectValue(client, worker, 'color', 'red');
 });
 
+test
+  .extend('extras', { 'discovery-service': 'validating registrations' })
+  .concurrent(
+    'the discovery service rejects a registration that is unconditional, invalid, or for an unknown token',
+    async ({ cluster }) => {
+      const service = await findService(cluster);
+      const url = `${service}/${await createToken(cluster, 1)}`;
+      await register(url, 'b2', 'first');
+      expect(
+        (await register(url, 'b2', 'unconditional', '')).status,
+        'the discovery service let a registration be overwritten',
+      ).toBe(412);
+      expect(
+        (await register(url, 'c3', 'not,valid')).status,
+        'the discovery service did not reject an invalid registration',
+      ).toBe(400);
+      expect(
+        (await register(`${service}/${'0'.repeat(32)}`, 'a1', 'lost')).status,
+        'the discovery service did not reject an unknown token',
+      ).toBe(404);
+      expect(await listRegistrations(url), 'a rejected registration took effect').toEqual([
+        `b2 first=${peerUrl}`,
+      ]);
+    },
+  );
+
 test.concurrent('each token has its own size and registrations, which no request overwrites', async ({
   cluster,
 }) => {
@@ -175,25 +204,13 @@ test.concurrent('each token has its own size and registrations, which no request
     'the discovery service did not reject a duplicate registration',
   ).toBe(412);
   expect(
-    (await register(url, 'b2', 'unconditional', '')).status,
-    'the discovery service let a registration be overwritten',
-  ).toBe(412);
-  expect(
     (await register(url, '_config/size', '7', '')).ok,
     "the discovery service let a token's size be overwritten",
   ).toBe(false);
   expect(
-    (await register(url, 'c3', 'not,valid')).status,
-    'the discovery service did not reject an invalid registration',
-  ).toBe(400);
-  expect(
     (await fetch(`${url}/_config`, { method: 'DELETE' })).ok,
     "the discovery service let a token's settings be deleted",
   ).toBe(false);
-  expect(
-    (await register(`${service}/${'0'.repeat(32)}`, 'a1', 'lost')).status,
-    'the discovery service did not reject an unknown token',
-  ).toBe(404);
   expect(
     [await readSize(url), await readSize(otherUrl)],
     "the discovery service changed a token's size",

@@ -1,7 +1,8 @@
 // A worker's proxy looks like a member to its clients. It hides the loss of a member wherever that is
-// safe, and follows the membership of the cluster.
+// safe, and follows the membership of the cluster. The tests also judge a proxy from CORRAL_REPLACE, so each one
+// either holds for any correct proxy, or names the extra that it needs.
 import { RecordedWatch, connectGrpc, failoverTest, getClientUrl, repeatSetUp } from 'corral/vitest';
-import type { TestSpec } from 'corral/vitest';
+import type { Cluster, TestSpec } from 'corral/vitest';
 import { describe, vi } from 'vitest';
 import { stableLeader } from '../../support/stable-leader.js';
 import { expectValue } from './support/assertions.js';
@@ -36,7 +37,17 @@ const v3Test = test.extend('apis', ['v3']);
 /** Has the default election timeout, for tests in which the leader fails. */
 const electionTest = test.extend('spec', spec);
 
-/** The proxy rotates through the members, so this many requests reach each of them twice. */
+const isReplaced = /\bproxy=/.test(process.env['CORRAL_REPLACE'] ?? '');
+/** etcd's proxy moves to another member at each refresh, and would escape the cut. */
+const lostResponseTest = test.extend('spec', {
+  ...stableSpec,
+  ...(isReplaced && { set: { ...stableLeader, 'proxy-refresh-interval': 30_000 } }),
+});
+const fullDiskTest = electionTest.extend('extras', { proxy: 'avoiding a full disk' });
+
+/** Longer than the timeouts of the members and of Corral's proxy. */
+const responseTimeoutMs = 40_000;
+/** Corral's proxy rotates through the members, so this many requests reach each of them twice. */
 const requestCount = 6;
 
 const writes = [
@@ -56,20 +67,24 @@ const writes = [
 
 describe.concurrent('a proxy', () => {
   for (const { name, api, send } of writes) {
-    test.extend('apis', [api])(
+    lostResponseTest.extend('apis', [api])(
       `does not repeat a ${name} whose response is lost`,
-      async ({ cluster, proxy, expect }) => {
-        // On a slow host, the proxy may notice the cut and avoid the follower.
-        await repeatSetUp('three writes to be applied, and one to get a 502', async (attempt) => {
+      async ({ cluster, proxy, expect, skip }) => {
+        // On a slow host, the proxy may notice the cut and avoid the member.
+        await repeatSetUp('the response to an applied write to be lost', async (attempt) => {
           await cluster.heal();
           await waitForEndpoints(proxy, 3);
           const directory = `/once-${attempt}`;
           const { leader, followers } = await cluster.waitFor.roles();
+          const inUse = await repeat(() => findRespondingNode(cluster, proxy));
+          const member = followers.find((follower) => inUse.includes(follower)) ?? leader;
           // The writes need open connections, because a cut link accepts no new ones.
-          for (let i = 0; i < requestCount; i++) await send(proxy, '/warm-up');
+          await Promise.all(
+            Array.from({ length: 3 * requestCount }, () => send(proxy, '/warm-up')),
+          );
           using watch = await RecordedWatch.open(cluster, leader, { api, directory });
 
-          await cluster.partition(followers[0], 'w1', { oneWay: true });
+          await cluster.partition(member, 'w1', { oneWay: true });
           const sentKeys = ['a', 'b', 'c'];
           let haveResponses = false;
           const statuses = Promise.all(
@@ -79,12 +94,18 @@ describe.concurrent('a proxy', () => {
             .poll(() => watch.events.length >= 3 || haveResponses, {
               message: 'writes through w1 were neither applied nor answered',
             })
-            .toBe(true);
+            .toBe(true)
+            .catch((error: unknown) => {
+              const reason =
+                "an extra of Corral's proxy: keeping idle connections, without which no response can be lost";
+              if (!isReplaced) throw error;
+              skip(watch.events.length === 0, reason);
+            });
+          const appliedBeforeReset = watch.events.map(({ key }) => key[0]);
           // If the reset does not cross the cut, the proxy gives up after its own timeout.
-          await cluster.resetConnections('w1', followers[0]);
+          await cluster.resetConnections('w1', member);
 
           const results = await statuses;
-          const errors = results.filter((status) => status >= 300);
           const leaderUrl = await getClientUrl(cluster, leader);
           await expect
             .poll(() => send(leaderUrl, `${directory}/marker`), {
@@ -98,13 +119,20 @@ describe.concurrent('a proxy', () => {
           const applied = keys().filter((key) => key !== 'marker');
           expect(
             applied,
-            `a write through w1 was applied twice when ${followers[0]}'s response was lost`,
+            `a write through w1 was applied twice when ${member}'s response was lost`,
           ).toEqual([...new Set(applied)]);
           const acknowledged = sentKeys.filter((_, i) => (results[i] ?? 0) < 300);
           expect(applied, `${leader} lacks a write that w1 acknowledged`).toEqual(
             expect.arrayContaining(acknowledged),
           );
-          return applied.length === 3 && errors.join() === '502';
+          const errors = results.filter(
+            (status, i) => status >= 300 && appliedBeforeReset.includes(sentKeys[i]),
+          );
+          expect(errors, 'w1 did not respond with 502 to a write whose outcome is unknown').toEqual(
+            errors.map(() => 502),
+          );
+          // Corral's proxy rotates, so only one of the writes goes to that member.
+          return isReplaced ? errors.length > 0 : errors.length === 1 && acknowledged.length === 2;
         });
       },
     );
@@ -121,24 +149,24 @@ describe.concurrent('a proxy', () => {
   v2Test('passes statuses, headers and bodies through', async ({ cluster, proxy, expect }) => {
     const member = await getClientUrl(cluster, 'n1');
     const value = `grün & 100% ${'x'.repeat(500_000)}`;
-    const put = (query: string): Promise<Response> =>
-      fetch(`${proxy}/v2/keys/a%20b${query}`, {
+    const put = (query: string) =>
+      request(`${proxy}/v2/keys/a%20b${query}`, {
         method: 'PUT',
         body: new URLSearchParams({ value }),
       });
 
     const created = await put('?prevExist=false');
     expect(created.status, 'w1 changed the status of a write').toBe(201);
-    const { node } = (await created.json()) as { node: { modifiedIndex: number } };
+    const { node } = JSON.parse(created.body) as { node: { modifiedIndex: number } };
     expect(node, 'w1 changed the key or the value of a write').toMatchObject({
       key: '/a b',
       value,
     });
-    expect(created.headers.get('x-etcd-index'), 'w1 did not pass X-Etcd-Index through').toBe(
+    expect(created.headers['x-etcd-index'], 'w1 did not pass X-Etcd-Index through').toBe(
       String(node.modifiedIndex),
     );
     expect(
-      await describeResponse(await put('?prevExist=false')),
+      await put('?prevExist=false'),
       'w1 changed the status of a failed condition',
     ).toMatchObject({ status: 412 });
     await cluster.waitFor.converged({ api: 'v2' });
@@ -146,25 +174,36 @@ describe.concurrent('a proxy', () => {
     // Concurrent reads without a query share a connection, on which their responses must not be mixed up.
     const paths = ['a%20b', 'missing', '', 'a%20b?quorum=true', 'a%20b/child', '?recursive=bad'];
     const readAll = (url: string): Promise<unknown> =>
-      Promise.all(paths.map((path) => fetch(`${url}/v2/keys/${path}`).then(describeResponse)));
+      Promise.all(paths.map((path) => request(`${url}/v2/keys/${path}`)));
     expect(await readAll(proxy), 'w1 and n1 respond differently to the same reads').toEqual(
       await readAll(member),
     );
-    const deleted = await fetch(`${proxy}/v2/keys/a%20b`, { method: 'DELETE' });
-    expect(await deleted.json(), 'w1 changed the response to a deletion').toMatchObject({
+    const deleted = await request(`${proxy}/v2/keys/a%20b`, { method: 'DELETE' });
+    expect(JSON.parse(deleted.body), 'w1 changed the response to a deletion').toMatchObject({
       action: 'delete',
       prevNode: { value },
     });
   });
 
-  v2Test(
+  v2Test('keeps an idle long poll open', async ({ cluster, proxy, expect }) => {
+    await using v2 = await cluster.client({ role: 'central' });
+    // The key expires after the timeout of Corral's proxy for reads, which is 5 s.
+    const { node } = await v2.keys.set('/timer', '', { ttl: 6 });
+
+    const response = await request(
+      `${proxy}/v2/keys/timer?wait=true&waitIndex=${node.modifiedIndex + 1}`,
+    );
+
+    expect(response.body, 'an idle watch through w1 missed its event').toContain('"expire"');
+  });
+
+  v2Test.extend('extras', { proxy: 'streaming responses' })(
     'keeps idle watches open beyond its request timeouts',
     async ({ cluster, proxy, expect }) => {
       const longPoll = await fetch(`${proxy}/v2/keys/idle/key?wait=true`);
       using stream = await RecordedWatch.open(cluster, 'w1', { api: 'v2', directory: '/idle' });
       await using v2 = await cluster.client({ role: 'central' });
 
-      // The key expires after the proxy's timeout for reads, which is 5 s.
       await v2.keys.set('/idle/timer', '', { ttl: 6 });
       await stream.waitForEvent({ type: 'expire' });
       await v2.keys.set('/idle/key', 'late');
@@ -212,12 +251,12 @@ describe.concurrent('a proxy', () => {
     },
   );
 
-  v2Test(
+  v2Test.extend('extras', { proxy: 'a timeout for reads' })(
     'retries a read that a frozen member does not answer',
     async ({ cluster, proxy, expect }) => {
       const { followers } = await cluster.waitFor.roles();
       const read = async (): Promise<number> =>
-        (await describeResponse(await fetch(`${proxy}/v2/keys/?sorted=true`))).status;
+        (await request(`${proxy}/v2/keys/?sorted=true`)).status;
       await repeat(read);
 
       await cluster.pause(followers[0]);
@@ -229,33 +268,36 @@ describe.concurrent('a proxy', () => {
     },
   );
 
-  v3Test('connects gRPC clients to a member that is alive', async ({ cluster, proxy, expect }) => {
-    const { followers } = await cluster.waitFor.roles();
-    const findMember = async (): Promise<bigint | undefined> => {
-      using connection = await connectGrpc(cluster, 'w1');
-      return (await connection.call('range', { key: 'a', serializable: true })).header?.memberId;
-    };
-    // On a reused cluster, the proxy may still avoid a member after the previous test's fault.
-    await expect
-      .poll(() => repeat(findMember), {
-        message: 'w1 does not spread gRPC clients over all members',
-      })
-      .toHaveLength(3);
+  v3Test.extend('extras', { proxy: 'round robin' })(
+    'connects gRPC clients to a member that is alive',
+    async ({ cluster, proxy, expect }) => {
+      const { followers } = await cluster.waitFor.roles();
+      const findMember = async (): Promise<bigint | undefined> => {
+        using connection = await connectGrpc(cluster, 'w1');
+        return (await connection.call('range', { key: 'a', serializable: true })).header?.memberId;
+      };
+      // On a reused cluster, the proxy may still avoid a member after the previous test's fault.
+      await expect
+        .poll(() => repeat(findMember), {
+          message: 'w1 does not spread gRPC clients over all members',
+        })
+        .toHaveLength(3);
 
-    await cluster.kill(followers[0]);
+      await cluster.kill(followers[0]);
 
-    expect(
-      await repeat(findMember),
-      `w1 does not use both survivors of ${followers[0]} for gRPC`,
-    ).toHaveLength(2);
-    expect(
-      await repeat(() => sendJson(`${proxy}/v3/kv/range`, toMessage('a'))),
-      `w1 failed reads instead of skipping the dead ${followers[0]}`,
-    ).toEqual([200]);
-  });
+      expect(
+        await repeat(findMember),
+        `w1 does not use both survivors of ${followers[0]} for gRPC`,
+      ).toHaveLength(2);
+      expect(
+        await repeat(() => sendJson(`${proxy}/v3/kv/range`, toMessage('a'))),
+        `w1 failed reads instead of skipping the dead ${followers[0]}`,
+      ).toEqual([200]);
+    },
+  );
 
   for (const api of ['v2', 'v3'] as const) {
-    electionTest.extend('apis', [api])(
+    electionTest.extend('apis', [api]).extend('extras', { proxy: 'round robin' })(
       `ends the ${api} watches of a dead leader, and serves the others`,
       async ({ cluster, client, startWorkload, proxy, expect }) => {
         // The proxy rotates, so each member gets one of three watches, unless a slow one is skipped.
@@ -294,7 +336,7 @@ describe.concurrent('a proxy', () => {
     ['v2', 'leader'],
     ['v3', 'follower'],
   ] as const) {
-    electionTest.extend('apis', [api])(
+    fullDiskTest.extend('apis', [api])(
       `keeps ${api} clients away from a ${role} with a full disk, until it has space`,
       async ({ cluster, client, proxy, expect }) => {
         await expect
@@ -344,7 +386,7 @@ describe.concurrent('a proxy', () => {
     );
   }
 
-  electionTest.extend('apis', ['v3'])(
+  fullDiskTest.extend('apis', ['v3'])(
     "passes on the members' error when every disk is full",
     async ({ cluster, proxy, expect }) => {
       const { leader, followers } = await cluster.waitFor.roles();
@@ -407,13 +449,23 @@ describe.concurrent('a proxy', () => {
 
 /** Waits until the proxy sends requests to `count` members. */
 async function waitForEndpoints(proxy: string, count: number): Promise<void> {
-  const check = async (): Promise<void> => {
-    const response = await fetch(`${proxy}/v2/config/local/proxy`);
-    const { endpoints } = (await response.json()) as { endpoints: string[] };
-    if (endpoints.length !== count)
-      throw new Error(`the proxy on w1 uses [${endpoints.join(', ')}] instead of ${count} members`);
+  const url = `${proxy}/v2/config/local/proxy`;
+  const check = async (): Promise<boolean> => {
+    const { status, body } = await request(url);
+    if (status === 404) return false;
+    const { endpoints } = JSON.parse(body) as { endpoints: string[] };
+    if (endpoints.length === count) return true;
+    throw new Error(`the proxy on w1 uses [${endpoints.join(', ')}] instead of ${count} members`);
   };
-  await vi.waitFor(check, { timeout: 30_000 });
+  if (!(await vi.waitFor(check, { timeout: 30_000 })))
+    throw new Error(`a proxy must list its members' client URLs as {"endpoints":[...]} at ${url}`);
+}
+
+/** The query keeps Corral's proxy from preferring one member. */
+async function findRespondingNode(cluster: Cluster, proxy: string): Promise<string | undefined> {
+  const { body } = await request(`${proxy}/v2/stats/self?any`);
+  const { nodes } = await cluster.status({ units: false });
+  return nodes.find(({ memberId }) => body.includes(`"id":"${memberId}"`))?.name;
 }
 
 /** The IDs of the members that respond to a series of requests through the proxy. */
@@ -433,20 +485,29 @@ async function repeat<T>(send: () => Promise<T>): Promise<readonly T[]> {
 
 async function sendForm(method: 'PUT' | 'POST', url: string): Promise<number> {
   const body = new URLSearchParams({ value: 'red' });
-  return (await describeResponse(await fetch(url, { method, body }))).status;
+  return (await request(url, { method, body })).status;
 }
 
 async function sendJson(url: string, message: object): Promise<number> {
   const body = JSON.stringify(message);
-  return (await describeResponse(await fetch(url, { method: 'POST', body }))).status;
+  return (await request(url, { method: 'POST', body })).status;
 }
 
 function toMessage(key: string): object {
   return { key: btoa(key) };
 }
 
-async function describeResponse(response: Response) {
-  const names = ['content-type', 'x-etcd-cluster-id', 'x-etcd-index'];
-  const headers = names.map((name) => response.headers.get(name));
-  return { status: response.status, headers, body: await response.text() };
+async function request(url: string, options: RequestInit = {}) {
+  try {
+    const response = await fetch(url, {
+      ...options,
+      signal: AbortSignal.timeout(responseTimeoutMs),
+    });
+    const names = ['content-type', 'x-etcd-cluster-id', 'x-etcd-index'];
+    const headers = Object.fromEntries(names.map((name) => [name, response.headers.get(name)]));
+    return { status: response.status, headers, body: await response.text() };
+  } catch (cause) {
+    const message = `a proxy must respond, if only with 502, but ${options.method ?? 'GET'} ${url} got no response`;
+    throw new Error(message, { cause });
+  }
 }

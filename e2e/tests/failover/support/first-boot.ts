@@ -2,7 +2,7 @@
 // cloud-config, until the story opens it.
 import { Cluster, saveTestLogs } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
-import { failoverTest, testHome } from 'corral/vitest';
+import { failoverTest, resolvePrograms, testHome } from 'corral/vitest';
 import { randomBytes } from 'node:crypto';
 import { pollNodes } from '../../../support/helpers.js';
 import { runScript, unitRuntime } from './machines.js';
@@ -20,12 +20,19 @@ export const gateUnit = `
 
 type FirstBoot = { readonly cluster: Cluster; readonly booted: Promise<unknown> };
 
+/** Returns the arguments of `skip` for a test that needs Corral's store, but has no `failoverTest` cluster. */
+export function findOtherStoreSkip(): readonly [isSkipped: boolean, reason: string] {
+  return process.env['CORRAL_REPLACE']?.includes('kv-raft=') === true
+    ? [true, "an extra of Corral's kv-raft: bootstrapping behind the link relays by discovery"]
+    : [process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"'];
+}
+
 /**
  * `startBoot` resolves as soon as the discovery service is up, whereas the `cluster` fixture waits
  * for the whole boot. A failed boot leaves the cluster stopped.
  */
 export const firstBootTest = failoverTest.extend('startBoot', ({ skip, task }, { onCleanup }) => {
-  skip(process.env['CORRAL_STORE'] === 'etcd', 'this test needs the store "corral"');
+  skip(...findOtherStoreSkip());
   const cluster = new Cluster(testHome, `test-${randomBytes(4).toString('hex')}`, process.env);
   onCleanup(async () => {
     if (task.result?.state === 'fail') {
@@ -34,14 +41,15 @@ export const firstBootTest = failoverTest.extend('startBoot', ({ skip, task }, {
     }
     await cluster.down();
   });
-  return (spec: Pick<ClusterSpec, 'central' | 'workers' | 'cloudConfigs'>) =>
-    new Promise<FirstBoot>((resolve, reject) => {
+  return async (spec: Pick<ClusterSpec, 'central' | 'workers' | 'cloudConfigs'>) => {
+    const { replace } = await resolvePrograms({}, process.env);
+    return new Promise<FirstBoot>((resolve, reject) => {
       const booted: Promise<unknown> = Cluster.up({
         home: testHome,
         environment: process.env,
         isTemporary: true,
         keepOnFailure: true,
-        spec: { ...spec, name: cluster.name, runtime: unitRuntime, ignoreUnknown: false },
+        spec: { ...spec, replace, name: cluster.name, runtime: unitRuntime, ignoreUnknown: false },
         onProgress(step) {
           if (step.kind === 'step' && step.name === 'discovery' && step.state === 'done')
             resolve({ cluster, booted });
@@ -49,6 +57,7 @@ export const firstBootTest = failoverTest.extend('startBoot', ({ skip, task }, {
       });
       booted.catch(reject);
     });
+  };
 });
 
 export function waitAtGate(cluster: Cluster, node: string): Promise<void> {

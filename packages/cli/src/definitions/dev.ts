@@ -35,7 +35,9 @@ The component is built from packages/**/src and rolled out one node at a time:
 workers first, the leader last. The rollout continues only when the node is up
 and has caught up, and the cluster is as healthy as before. Otherwise that node
 is rolled back to its previous code. The name locksmith selects both locksmithd
-and locksmithctl, and --inspect then applies to locksmithd.
+and locksmithctl, and --inspect then applies to locksmithd. The name proxy
+selects the workers. For a component from corral up --replace, your program is
+deployed again instead.
 
 With --inspect, attach Chrome or VS Code to the printed address. A rollout waits
 while a program is paused there, whereas --reset disconnects the debugger. The

@@ -1,5 +1,6 @@
 // Renders the cluster status: a health summary, one row per node, and then the missing nodes and
 // active faults with the commands that fix them.
+import { basename } from 'node:path';
 import type { Hint, Remedy } from '@corral/kit';
 import {
   addNodesCommand,
@@ -134,9 +135,14 @@ function foldedWorkerLines(names: readonly string[]): readonly string[] {
   ];
 }
 
-/** Returns the version of real etcd for the health line, or an empty string for Corral's own etcd. */
-function storeSuffix({ etcd }: ClusterStatus): string {
-  return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
+/** Names the programs that are not Corral's, for the health line. */
+function storeSuffix({ etcd, replace = {} }: ClusterStatus): string {
+  return [
+    ...(etcd === undefined || 'kv-raft' in replace ? [] : [`etcd ${etcd.version}`]),
+    ...Object.entries(replace).map(([name, path]) => `${name} is ${basename(path)}`),
+  ]
+    .map((text) => ` · ${text}`)
+    .join('');
 }
 
 function userUnitSuffix({ nodes }: ClusterStatus, context: Context): string {

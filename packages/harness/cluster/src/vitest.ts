@@ -71,7 +71,7 @@ export const sharedTest = base
 /**
  * Like `test`, but afterwards the cluster is healed and must satisfy the invariants of
  * `ClusterMonitor`, which cover every request of the `client` and `startWorkload` fixtures. The tests
- * of a file reuse clusters, and may run concurrently. CORRAL_STORE and CORRAL_API select what they test.
+ * of a file reuse clusters, and may run concurrently. CORRAL_STORE, CORRAL_REPLACE and CORRAL_API select what they test.
  */
 export const failoverTest = createFailoverTest(process.env);
 
@@ -110,5 +110,5 @@ export type {
   RecordedProgress,
   RecordedWatchOptions,
 } from './testing/recorded-watch.js';
-export { withTimeToStepDown } from './testing/test-cluster.js';
+export { resolvePrograms, withTimeToStepDown } from './testing/test-cluster.js';
 export { TrackedLease } from './testing/tracked-lease.js';

@@ -1,8 +1,15 @@
 // Implements `corral dev`, which builds a component from the working tree and rolls it out to
 // running nodes, once or after every change. `--reset` restores the installed code.
 import { realpathSync } from 'node:fs';
-import { TypeChecker, components, findComponent, findWorkingTree } from '@corral/cluster/dev';
-import { selectComponents } from '@corral/cluster';
+import {
+  TypeChecker,
+  components,
+  findComponent,
+  findWorkingTree,
+  selectDeployedComponents,
+  watchProgram,
+  watchTree,
+} from '@corral/cluster/dev';
 import { shellQuote, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -32,17 +39,23 @@ export async function runDev(
   if (componentName === 'cli')
     throw new UsageError('the cli runs on no node; to rebuild it: npm run package');
   const component = findComponent(componentName);
-  const selection = selectComponents(componentName);
-  const tree = flags.from === undefined ? findOwnTree(context) : findWorkingTree(flags.from);
   const cluster = await openCluster(undefined, flags, context);
+  const selection = selectDeployedComponents(componentName, cluster.plan.replace);
+  const program = selection[0]?.replacement?.path;
+  if (program !== undefined && (flags.inspect ?? flags.inspectBrk ?? flags.from ?? flags.check))
+    throw new UsageError(
+      `--inspect, --from and --check apply to Corral's own components, but this cluster runs ${program}`,
+    );
+  const tree =
+    program ?? (flags.from === undefined ? findOwnTree(context) : findWorkingTree(flags.from));
   const nodes = await resolveNodeNames(cluster, component, targets);
-  const shouldCheckTypes = flags.check ?? flags.watch === true;
+  const shouldCheckTypes = program === undefined && (flags.check ?? flags.watch === true);
   const checker = shouldCheckTypes
     ? new TypeChecker(selection, tree, { isAwaited: flags.watch !== true })
     : undefined;
   const session = new DevSession({
     cluster,
-    name: selection.length > 1 ? componentName : component.name,
+    name: selection.length > 1 || componentName === 'proxy' ? componentName : component.name,
     components: selection,
     tree,
     nodes,
@@ -53,7 +66,13 @@ export async function runDev(
   });
   try {
     if (flags.watch === true) {
-      await watchUntilInterrupted(session, tree, flags, context);
+      await watchUntilInterrupted(
+        session,
+        tree,
+        flags,
+        context,
+        program === undefined ? watchTree : watchProgram,
+      );
       exit(130);
     } else {
       await session.deploy();

@@ -66,8 +66,9 @@ export async function reset(
       `restored the installed ${component} on ${joinNodeNames(nodes)} · ${formatSeconds(ms)}\n`,
     );
   }
+  const exception = cluster.plan.replace === undefined ? '' : ', or a program from --replace';
   if (resetReports.length === 0)
-    printOut(context, 'nothing to reset: all nodes run the installed code\n');
+    printOut(context, `nothing to reset: all nodes run the installed code${exception}\n`);
   const settings = Object.entries(requestedSettings(cluster.plan) ?? {}).filter(
     ([, value]) => value !== '',
   );

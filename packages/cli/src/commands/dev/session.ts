@@ -157,7 +157,8 @@ export class DevSession {
     for (const { node, why } of skipped)
       progress.on({ kind: 'warning', text: `${node} ${why}: skipped` });
     const report = await cluster.dev({
-      component: component.name,
+      component: component.role === 'worker' ? 'proxy' : component.name,
+      isReplacement: component.replacement !== undefined,
       text,
       nodes: nodes?.filter((name) => !skipped.some(({ node }) => node === name)),
       onProgress: progress.on,

@@ -18,6 +18,7 @@ export async function watchUntilInterrupted(
   tree: string,
   flags: DevFlags,
   context: Context,
+  watch = watchTree,
 ): Promise<void> {
   let needsBuild = true;
   const run = async (): Promise<void> => {
@@ -32,7 +33,7 @@ export async function watchUntilInterrupted(
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
   const failure = new AbortController();
-  const watcher = watchTree(
+  const watcher = watch(
     tree,
     () => {
       needsBuild = true;

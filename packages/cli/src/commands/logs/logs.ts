@@ -76,7 +76,7 @@ export async function runLogs(
     if (backlog.isTruncated && flags.tail === undefined && showsHints) {
       printErr(context, 'earlier lines omitted; use --tail all to show them\n');
     }
-    const logName = `log of ${unit} on ${logs.accesses.map(({ node }) => node).join(' ')}`;
+    const logName = `log of ${unit} on ${(selectedNodes ?? logs.accesses.map(({ node }) => node)).join(' ')}`;
     if (!isFollowing) {
       if (!logs.seen) throw await noLogError(cluster, logs.accesses, selectedNodes ?? [], unit);
       if (backlog.isEmpty && showsHints)
@@ -248,6 +248,8 @@ async function resolveNodeNames(
   context: Context,
 ): Promise<string[]> {
   const resolve = async (name: string): Promise<string> => {
+    if (name === 'discovery' && cluster.plan.replace?.['discovery-service'] !== undefined)
+      return name;
     try {
       return (await findNode(cluster, name)).name;
     } catch (error) {

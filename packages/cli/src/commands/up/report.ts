@@ -153,14 +153,17 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
   const exampleCommand: Remedy = isSingleDockerNode(cluster)
     ? `eval "$(corral env${nameOption})" && docker ps`
     : `corral fault kill leader${nameOption}`;
-  const { etcd } = cluster.plan;
+  const { etcd, replace = {} } = cluster.plan;
   const hasV3 = servesV3(cluster.plan);
   const needsNoProxy = noProxyChanges(environment, cluster.plan).length > 0;
   const writeArgs = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
     formatNodeRules(cluster.plan) +
-    (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
+    (etcd === undefined || 'kv-raft' in replace ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
+    Object.entries(replace)
+      .map(([name, path]) => `  own    ${name}: ${path}\n`)
+      .join('') +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    v2 only; to add the v3 API: ${enableV3Command(status.name)}\n`) +
     dashboardLine +

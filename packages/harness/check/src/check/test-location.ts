@@ -37,9 +37,9 @@ export function locateTestResults(
   const file = relative(process.cwd(), testPath);
   const dir = join('test-results', toFileName(file), task ? toUniqueDirName(task) : 'test');
   const filter = task === undefined ? '' : ` -t ${shellQuote(toNamePattern(listTitles(task)))}`;
-  const selection = ['CORRAL_RUNTIME', 'CORRAL_STORE', 'CORRAL_API']
-    .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
-    .filter((assignment) => /^\w+=\w+ $/.test(assignment))
+  const selection = ['CORRAL_RUNTIME', 'CORRAL_STORE', 'CORRAL_REPLACE', 'CORRAL_API']
+    .filter((variable) => (process.env[variable] ?? '') !== '')
+    .map((variable) => `${variable}=${shellQuote(process.env[variable] ?? '')} `)
     .join('');
   const reproduceCommand = `${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
   return { dir, reproduceCommand };

@@ -26,6 +26,7 @@ const spec: OptionKeys<ClusterSpec> = {
   preset: true,
   kept: true,
   store: true,
+  replace: true,
   enableV3: true,
   failover: true,
   outsideEtcd: true,
@@ -163,6 +164,7 @@ export const clusterRules = {
   dev: [
     {
       component: true,
+      isReplacement: true,
       text: true,
       nodes: true,
       inspect: true,

@@ -21,6 +21,7 @@ import { DataImport } from './data-import.js';
 import { installPrograms, withValidators } from './dev/cluster-code.js';
 import { withProjectIdentity } from '../model/cluster-file/project-identity.js';
 import { findListenerOwner } from '../nodes/host/socket-owner.js';
+import { checkReplacements } from '../model/installation/replacement-code.js';
 
 /** Creates a new cluster and boots it. Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
@@ -41,6 +42,7 @@ export async function createCluster(options: UpOptions): Promise<void> {
   if (state.exists)
     throw clusterExistsError(spec, state.readPlan(), await daemon.isClusterRunning());
   await waitForPreviousDaemon(state);
+  checkReplacements(spec.replace);
   await checkPorts(home, spec);
   const data = await DataImport.read(spec, onProgress);
   const provider = createProvider(spec, options.environment);
@@ -90,6 +92,7 @@ export async function checkNewCluster({
   checkHome(home);
   const state = new ClusterState(home, spec.name);
   state.rejectForeignDir('create');
+  checkReplacements(spec.replace);
   await checkPorts(home, spec);
   await DataImport.read(spec);
   const fullSpec = await withValidators(withDefaultRuntime(spec));

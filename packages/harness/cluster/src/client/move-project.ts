@@ -31,7 +31,7 @@ export function planMove(
     const path = move(config.path);
     return { ...config, path, file: config.file === config.path ? path : config.file };
   };
-  const { nodes, roleCloudConfigs, mount, etcd, data, compose } = plan;
+  const { nodes, roleCloudConfigs, mount, etcd, replace, data, compose } = plan;
   const movesMounts = mount?.some(({ source }) => move(source) !== source) === true;
   if (relation === 'orphaned' && isRunning && !movesMounts) return undefined;
   return withProjectIdentity({
@@ -52,6 +52,11 @@ export function planMove(
       },
     }),
     ...(etcd && { etcd: { ...etcd, file: move(etcd.file) } }),
+    ...(replace && {
+      replace: Object.fromEntries(
+        Object.entries(replace).map(([name, path]) => [name, move(path)]),
+      ),
+    }),
     ...(data && { data: { ...data, path: move(data.path) } }),
   });
 }

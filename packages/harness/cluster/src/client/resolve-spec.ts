@@ -22,6 +22,7 @@ import { chooseRuntime, defaultRuntime } from '../nodes/choose-runtime.js';
 import type { ChosenRuntime } from '../nodes/choose-runtime.js';
 import { formatRule } from '../model/plan/rule-syntax.js';
 import type { ComposeOptions } from './compose/project.js';
+import { resolveReplacements } from '../model/plan/replacements.js';
 
 type SpecInputs = {
   /** The command or API that needs the spec, which determines the defaults. `corral try` also passes `run`. */
@@ -76,6 +77,7 @@ export async function resolveSpec(inputs: SpecInputs): Promise<ResolvedSpec> {
   const spec = {
     ...request,
     ...values,
+    ...(values.replace && resolveReplacements(values)),
     name,
     runtime,
     central: values.central ?? counts.central,
@@ -200,6 +202,11 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
   )
     layers.set('environment', {
       runtime: clusterOptions.runtime.parse([variable], 'CORRAL_RUNTIME'),
+    });
+  const programs = environment?.['CORRAL_REPLACE'] ?? '';
+  if (caller === 'fixture' && programs !== '')
+    layers.set('environment', {
+      replace: clusterOptions.replace.parse(programs.split(/,(?=[\w-]+=)/), 'CORRAL_REPLACE'),
     });
   return layers.set('file', fileRequest).set('request', request);
 }

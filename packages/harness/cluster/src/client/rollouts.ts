@@ -27,7 +27,10 @@ import { checkChangedSettings } from '../model/planner/reload.js';
 import { findChangedSettings } from '../model/store-settings/requested-settings.js';
 
 export type DevOptions = {
-  readonly component: ComponentName;
+  /** `proxy` is the store's code on the workers. */
+  readonly component: ComponentName | 'proxy';
+  /** Whether `text` is a packed program from `--replace`, and not a build of Corral's component. */
+  readonly isReplacement?: boolean | undefined;
   /** The bundled code from `buildComponent`. Pass undefined to remove code that was deployed earlier. */
   readonly text: string | undefined;
   /** The nodes to update. Defaults to all nodes that run the component. */
@@ -67,7 +70,8 @@ export async function deployCode(
   if (inspect) requireInspectable(findComponent(component));
   const file = join(state.dir, `code-${randomUUID()}`);
   const codeFile = code === undefined ? undefined : file;
-  const params = { component, codeFile, nodes, bootLater, inspect, inspectBrk };
+  const { isReplacement = false } = options;
+  const params = { component, isReplacement, codeFile, nodes, bootLater, inspect, inspectBrk };
   try {
     if (code !== undefined) writeFileSync(file, code);
     const rollout = daemon.call('dev', params, { onEvent, signal });

@@ -8,6 +8,8 @@ import { storeUnit } from '../model/store-settings/store-unit.js';
 import type { TailOptions, LogSource, NodeAccess } from '../nodes/access/access.js';
 import { readAllLines, mergeByTime, mergeUntilBatchEnds } from '../nodes/access/log-lines.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
+import { discoveryName } from '../model/installation/components.js';
+import { openDiscoveryLog } from './discovery-log.js';
 
 export type UnitLogsOptions = {
   /**
@@ -26,9 +28,10 @@ export type UnitLogsOptions = {
   readonly environment: Environment;
 };
 
-type ClusterWithLogs = Pick<Cluster, 'status' | 'access'> & {
-  readonly plan: Pick<ClusterPlan, 'nodes'>;
-};
+type ClusterWithLogs = Pick<Cluster, 'status' | 'access'> &
+  Partial<Pick<Cluster, 'folder'>> & {
+    readonly plan: Pick<ClusterPlan, 'nodes'>;
+  };
 
 type OpenLog = {
   readonly source: LogSource;
@@ -104,7 +107,12 @@ export class UnitLogs {
   async #open(): Promise<void> {
     const { since, follow, environment } = this.#options;
     const names = toNodeNames(this.#options.nodes ?? this.#listDefaultNodes());
-    if (names.some((name) => !this.#accesses.has(name))) {
+    const { folder } = this.#cluster;
+    if (names.includes(discoveryName) && folder !== undefined && !this.#logs.has(discoveryName)) {
+      const source = openDiscoveryLog(folder, this.#options);
+      this.#logs.set(discoveryName, { source, buffered: [], isDrained: false });
+    }
+    if (names.some((name) => !this.#accesses.has(name) && name !== discoveryName)) {
       const { nodes } = await this.#cluster.status({ units: false });
       for (const node of nodes.filter(({ name }) => names.includes(name))) {
         if (this.#accesses.has(node.name)) continue;

@@ -36,6 +36,7 @@ import { selectNodesToStart } from '../daemon/controller/down-nodes.js';
 import { listJoinedContainers, rejoinContainers } from './client-network.js';
 import { hasOutdatedDaemon } from './outdated-daemon.js';
 import { planMountRepairs, repairMounts } from './stale-mounts.js';
+import { findHostEtcd } from '../model/plan/replacements.js';
 
 type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
 
@@ -146,9 +147,10 @@ export async function requireApplicable(
   if (hasOwnFiles) checkCloudConfigTargets(spec, plan.nodes);
   if (isRunning) checkChangedSettings(plan, spec);
   const hasNewValue = findChangedSettings(spec.set ?? {}, plan).some(({ value }) => value !== '');
-  if (plan.etcd !== undefined && hasNewValue) {
+  const etcd = findHostEtcd(plan);
+  if (etcd !== undefined && hasNewValue) {
     requireEtcd(plan);
-    await checkFlags(spec, plan.etcd);
+    await checkFlags(spec, etcd);
   }
   if (listDifferences(spec, plan, isRunning).length === 0) return;
   // Call this only to throw on an invalid cloud-config, which the user must fix before the error below.

@@ -30,7 +30,7 @@ import {
 } from './controller/rollouts.js';
 import { addNode, removeNode } from './controller/scaling.js';
 import { needsRepair } from './controller/node-damage.js';
-import { findComponent } from '../model/installation/components.js';
+import { findComponent, selectDeployedComponents } from '../model/installation/components.js';
 import { ExitLog } from './exit-log.js';
 import type { ExitCause } from './exit-log.js';
 import { LogLimiter } from './log-limiter.js';
@@ -257,9 +257,11 @@ const handlers: CallHandlers = {
     await removeNode(controller, node, warningEmitter(context), user);
     return controller.nodes.status();
   },
-  dev({ component, codeFile, nodes, ...options }, context) {
+  dev({ component, isReplacement, codeFile, nodes, ...options }, context) {
     const text = codeFile === undefined ? undefined : readFileSync(codeFile, 'utf8');
-    const request = { component: findComponent(component), text, names: nodes, ...options };
+    const replace = isReplacement ? controller.nodes.plan.replace : undefined;
+    const [deployed = findComponent(component)] = selectDeployedComponents(component, replace);
+    const request = { component: deployed, text, names: nodes, ...options };
     return changeCode(controller, request, withRolloutEvent(`new code for ${component}`, context));
   },
   async set({ settings }, context) {

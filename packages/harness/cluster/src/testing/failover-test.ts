@@ -17,9 +17,12 @@ import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
 import { readChoice } from './read-choice.js';
-import { bootTestCluster, defaultSpec, withFileStore } from './test-cluster.js';
+import { bootTestCluster, defaultSpec, resolvePrograms } from './test-cluster.js';
 import { createEvidenceSaver } from './test-failure.js';
 import { locateClusterFile } from './vitest-defaults.js';
+import type { ReplaceableName } from '../model/plan/replacements.js';
+
+const noExtras: Readonly<Partial<Record<ReplaceableName, string>>> = {};
 
 export function createFailoverTest(testEnvironment: Environment) {
   // Keep the pools outside the fixture, so that all variants from `test.extend` share their clusters. vitest
@@ -29,6 +32,8 @@ export function createFailoverTest(testEnvironment: Environment) {
     .extend('spec', defaultSpec)
     /** The APIs that the test can use. CORRAL_API and the cluster narrow them down. */
     .extend('apis', apiNames)
+    /** The feature that the test needs of a component, although the original program lacks it. */
+    .extend('extras', noExtras)
     .extend('environment', { scope: 'file' }, testEnvironment)
     .extend('pool', { scope: 'file' }, ({ environment }, { onCleanup }) => {
       const pool = pools.getOrInsertComputed(
@@ -41,21 +46,39 @@ export function createFailoverTest(testEnvironment: Environment) {
     .extend(
       'monitor',
       async (
-        { environment, pool, spec: testSpec, apis: testApis, seed, task, skip, onTestFinished },
+        {
+          environment,
+          pool,
+          spec: testSpec,
+          apis: testApis,
+          extras,
+          seed,
+          task,
+          skip,
+          onTestFinished,
+        },
         { onCleanup },
       ) => {
         const store = readChoice<StoreKind>(environment, 'CORRAL_STORE', ['corral', 'etcd']);
         const api = readChoice(environment, 'CORRAL_API', apiNames);
-        const spec = {
-          ...(store && { store }),
-          ...(await withFileStore(locateClusterFile(testSpec))),
+        const ownSpec = locateClusterFile(testSpec);
+        const programs = await resolvePrograms(ownSpec, environment);
+        const { store: ownStore = store, replace = {}, workers } = programs;
+        const spec = { ...ownSpec, ...(ownStore && { store: ownStore }) };
+        skip(store !== undefined && ownStore !== store, `this test needs the store "${ownStore}"`);
+        // etcd's own proxy cannot forward gRPC, so a replacement gets only v2 unless CORRAL_API says otherwise.
+        const isV2Only = 'proxy' in replace && workers !== 0 && api === undefined;
+        const neededExtras = {
+          ...(isV2Only && !testApis.includes('v2') && { proxy: 'the v3 API' }),
+          ...(ownStore === 'corral' && {
+            'kv-raft': 'simulated faults, or behavior that etcd lacks',
+          }),
+          ...extras,
         };
-        skip(
-          store !== undefined && spec.store !== store,
-          `this test needs the store "${spec.store}"`,
-        );
+        for (const [name, feature] of Object.entries(neededExtras))
+          skip(name in replace, `an extra of Corral's ${name}: ${feature}`);
         const isSelected = (name: ApiName): boolean =>
-          (api ?? name) === name && (spec.store !== 'etcd' || name === 'v3');
+          (api ?? (isV2Only ? 'v2' : name)) === name && (ownStore !== 'etcd' || name === 'v3');
         skip(!testApis.some(isSelected), `this test needs the ${testApis.join(' or ')} API`);
         const cluster = await pool.acquire(spec);
         const apis = listServedApis(cluster.plan).filter(

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { unusedArgumentError } from '@corral/check';
 import { appendToError } from '@corral/check/vitest';
+import { ClusterError } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -52,6 +53,9 @@ export async function bootTestCluster(
     spec: resolved.spec,
   }).catch((error: unknown) => {
     const explained = explainSource(error, resolved);
+    // vitest prints only the message, and the cluster's logs are gone by then.
+    if (explained instanceof ClusterError && Array.isArray(explained.details['log']))
+      appendToError(explained, ['', ...explained.details['log']].join('\n  | '));
     if (keepOnFailure && explained instanceof Error)
       appendToError(explained, keepCluster(testHome, name));
     throw explained;
@@ -59,12 +63,17 @@ export async function bootTestCluster(
 }
 
 /**
- * Returns `spec` with the `store` that its cluster file selects. Failover tests need the store to decide
- * whether they must be skipped.
+ * Returns the store, the replacements and the workers that `spec`, its cluster file and CORRAL_REPLACE select. Failover
+ * tests need them to decide whether they must be skipped.
  */
-export async function withFileStore(spec: TestSpec): Promise<TestSpec> {
-  const { store } = (await resolvePartialSpec('fixture', spec)).spec;
-  return { ...spec, ...(store && { store }) };
+export async function resolvePrograms(
+  spec: TestSpec,
+  environment: Environment,
+): Promise<Pick<TestSpec, 'store' | 'replace' | 'workers'>> {
+  // Leave out the test's own store, because a conflict with it is a reason to skip, and not an error.
+  const { store: ownStore, ...rest } = spec;
+  const { store, replace, workers } = (await resolvePartialSpec('fixture', rest, environment)).spec;
+  return { store: ownStore ?? store, replace, workers };
 }
 
 /**

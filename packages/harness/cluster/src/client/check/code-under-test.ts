@@ -41,7 +41,7 @@ export async function identifyCodeUnderTest(
   installation: Installation = findInstallation(),
   getImageHash: () => Promise<string> = currentNodeImageHash,
 ): Promise<string | undefined> {
-  if (etcd !== undefined) return `etcd ${etcd.version}`;
+  if (etcd !== undefined) return etcd.version === '' ? etcd.file : `etcd ${etcd.version}`;
   const members = nodes.flatMap(({ name: node, state, dev, code, container }) => {
     const devHash = dev[storeComponent.program];
     const hash = devHash ?? code;

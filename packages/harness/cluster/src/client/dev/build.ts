@@ -18,6 +18,7 @@ import { addHashAndSourceMap } from '../../model/installation/code-files.js';
 import { findInstallation, identifyBundle } from '../../model/installation/installation.js';
 import { validatorExport } from '../../model/installation/load-validators.js';
 import type { Component } from '../../model/installation/components.js';
+import { packReplacement } from '../../model/installation/replacement-code.js';
 
 export type BuiltCode = {
   readonly component: Component;
@@ -70,6 +71,10 @@ export function findWorkingTree(from: string): string {
  */
 export async function buildComponent(component: Component, tree: string): Promise<BuiltCode> {
   const startedAt = performance.now();
+  if (component.replacement !== undefined) {
+    const packed = packReplacement(component.replacement.name, component.replacement.path);
+    return { component, ...packed, ms: Math.round(performance.now() - startedAt) };
+  }
   const name = `dev/${component.program}`;
   const entry = generateEntry(component, tree);
   // The CLI's bundle stands for the code of this function.

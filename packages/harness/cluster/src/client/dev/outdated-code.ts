@@ -7,7 +7,12 @@ import { findPackages, findPackagesWithDependencies, tryOrUndefined } from '@cor
 import type { Hint } from '@corral/kit';
 import { findChangedFile, isReplacedModule, readRecord } from '@corral/kit/build';
 import type { BuildRecord } from '@corral/kit/build';
-import { components, findComponent, runsOn } from '../../model/installation/components.js';
+import {
+  components,
+  findComponent,
+  replacementsDirName,
+  runsOn,
+} from '../../model/installation/components.js';
 import type { Component } from '../../model/installation/components.js';
 import {
   discoveryDevDir,
@@ -28,16 +33,20 @@ import { ClusterState } from '../../model/state/cluster-state.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { services, splitSettingName } from '../../model/store-settings/component-options.js';
+import { findReplacedComponent, replaceableNames } from '../../model/plan/replacements.js';
+import { packReplacement } from '../../model/installation/replacement-code.js';
 
-/** Returns a warning for each outdated component, or none if Corral does not run from a working tree. */
+/** Returns a warning for each outdated component. Corral's own are checked only in a working tree. */
 export async function listOutdatedCode(
   home: string,
   status: ClusterStatus,
   installation: Installation = findInstallation(),
 ): Promise<readonly Hint[]> {
   const tree = findWorkingTreeDir(installation);
-  if (tree === undefined || status.state === 'stopped') return [];
+  if (status.state === 'stopped') return [];
   const state = new ClusterState(home, status.name);
+  const replacementWarnings = listOutdatedReplacements(state, status);
+  if (tree === undefined) return replacementWarnings;
   const currentText = readRecordsText(tree);
   const bootText = tryOrUndefined(() => readFileSync(state.buildRecordsFile, 'utf8'));
   const currentRecords = parseRecords(currentText) ?? {};
@@ -99,7 +108,25 @@ export async function listOutdatedCode(
       `${name}${location} is older than ${first.file}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
     ];
   });
-  return [...warnings, ...listOutdatedCliWarnings(tree, currentRecords['daemon'])];
+  return [
+    ...replacementWarnings,
+    ...warnings,
+    ...listOutdatedCliWarnings(tree, currentRecords['daemon']),
+  ];
+}
+
+function listOutdatedReplacements(state: ClusterState, status: ClusterStatus): readonly Hint[] {
+  return replaceableNames.flatMap((name): readonly Hint[] => {
+    const path = status.replace?.[name];
+    const hash = path && tryOrUndefined(() => packReplacement(name, path).hash);
+    if (hash === undefined) return [];
+    const discoveryDir = join(discoveryDevDir(state.dir, status.runtime), replacementsDirName);
+    const isCurrent = [listCode(discoveryDir), ...status.nodes.map(({ dev }) => dev)].every(
+      (code) => (code[name] ?? hash) === hash,
+    );
+    const command = `corral dev ${name}${nameFlag(status.name)}` as const;
+    return isCurrent ? [] : [`${name} is older than ${path}; to deploy it: ${command}`];
+  });
 }
 
 /**
@@ -172,12 +199,16 @@ async function identifyBuild(
  */
 function listHosts(
   component: Component,
-  { nodes, etcd }: ClusterStatus,
+  status: ClusterStatus,
 ): readonly (NodeStatus | undefined)[] {
   const { program, renewal } = component;
-  if (renewal.by === 'cluster') return [undefined];
+  const { nodes, etcd, replace } = status;
+  if (renewal.by === 'cluster')
+    return replace?.['discovery-service'] === undefined ? [undefined] : [];
   if (renewal.by === 'nothing' || (program === 'etcd2' && etcd !== undefined)) return [];
-  return nodes.filter((node) => node.state === 'running' && runsOn(component, node));
+  return nodes
+    .filter((node) => program !== 'etcd2' || findReplacedComponent(status, node) === undefined)
+    .filter((node) => node.state === 'running' && runsOn(component, node));
 }
 
 /**

@@ -1,10 +1,11 @@
 // Watches a working tree for changes to the inputs of a build. Changes in quick succession are coalesced
 // into one run, and changes during a run trigger the next one.
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { basename, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { watch } from 'chokidar';
 import { tryOrUndefined } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
+import { isWithin } from '../../model/mounts/path-overlap.js';
 
 type Watcher = { readonly ready: Promise<void>; readonly close: () => void };
 
@@ -52,6 +53,13 @@ export function watchTree(
     onError,
   );
 }
+
+/** Like `watchTree`, but for the file or directory of a program from `--replace`. */
+export const watchProgram: typeof watchTree = (program, onChange, onError) => {
+  const root = dirname(program);
+  const isPart = (path: string): boolean => isWithin(path, program) && basename(path) !== '.git';
+  return watchFiles(root, (path) => path === root || isPart(path), isPart, onChange, onError);
+};
 
 /** Whether `path`, which is relative to the working tree, may be an input or a directory with inputs. */
 function mayHoldInputs(path: string): boolean {

@@ -25,6 +25,7 @@ import {
 } from './omissions.js';
 import { listOmittedOptions } from './omitted-options.js';
 import { addNodesCommand } from '../../model/status/missing-nodes.js';
+import { findHostEtcd } from '../../model/plan/replacements.js';
 
 export type ExportOptions = {
   /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */
@@ -92,7 +93,7 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
     const image = imageReference('etcd2');
     return { kind, image, servesV2: true, servesV3: servesV3(plan) };
   }
-  const version = plan.etcd?.version ?? defaultEtcdVersion;
+  const version = findHostEtcd(plan)?.version ?? defaultEtcdVersion;
   const [major = 3, minor = 0] = version.split('.').map(Number);
   const servesV2 = major === 3 && minor < 6;
   const image = `quay.io/coreos/etcd:v${version}`;

@@ -43,6 +43,11 @@ const omissionsByOption: Readonly<Record<OptionField, (plan: ClusterPlan) => rea
         why: 'only etcd is exported',
         instead: 'use that file itself',
       })),
+    replace: ({ replace = {} }) =>
+      Object.entries(replace).map(([name, path]) => ({
+        what: `--replace ${name}=${path}`,
+        why: 'that program is in no image',
+      })),
     set: describeServiceOptions,
     subnet: ({ requestedSubnet }) =>
       requestedSubnet === undefined

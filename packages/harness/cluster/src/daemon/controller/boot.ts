@@ -19,6 +19,7 @@ import { ComposeStart } from './compose-start.js';
 import { BootMonitor } from './boot-monitor.js';
 import { BootTracker, requiresClientCertificate } from './boot-tracker.js';
 import type { BootTrackerContext } from './boot-tracker.js';
+import { findOtherDiscovery } from '../../model/plan/discovery-url.js';
 
 export type BootContext = BootTrackerContext & {
   readonly runtime: NodeRuntime;
@@ -50,9 +51,10 @@ export async function bootCluster(context: BootContext): Promise<number> {
     joinNames(nodes.filter(({ name }) => tracker.includes(name))) || 'none verified';
   // Proxies and the nodes of Compose services can start together with the central nodes. The others
   // must wait: a worker that registers with the discovery service could take a central node's slot,
-  // and a real etcd's gateway ignores a member for a minute after failing to reach it.
+  // and a third-party proxy may give up on a member after failing to reach it.
   // A worker that is being promoted needs the members to be up, too.
-  const canStartEarly = plan.etcd === undefined && context.hasUnstartedMember !== true;
+  const canStartEarly =
+    (plan.etcd ?? plan.replace?.proxy) === undefined && context.hasUnstartedMember !== true;
   const earlyWorkers = canStartEarly
     ? workers.filter((node) => node.compose !== undefined || isProxy(node))
     : [];
@@ -70,6 +72,8 @@ export async function bootCluster(context: BootContext): Promise<number> {
       const discoveryStarted = discovery.start();
       if (discovery.canStartAfterNodes) startAll();
       await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);
+      const otherUrl = findOtherDiscovery(plan);
+      if (otherUrl !== undefined) return `unused: the members use ${otherUrl}`;
       return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
     },
   );

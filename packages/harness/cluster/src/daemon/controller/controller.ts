@@ -39,6 +39,7 @@ import type { ControllerParts } from './parts.js';
 import { widenPowerLoss } from './shared-power.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { selectNodesToStart } from './down-nodes.js';
+import { installReplacements } from '../dev/install-replacements.js';
 
 export class Controller implements ControllerParts {
   readonly options: NodeSetOptions;
@@ -92,6 +93,7 @@ export class Controller implements ControllerParts {
       await this.lifecycle.refreshPlan(name, { rejectsInvalid: true });
       for (const text of this.nodes.warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
+    installReplacements(this.nodes.plan, this.nodes.list(), this.options.runtime.discovery);
     const total = await this.nodes.watchDisks(signal, (bootSignal) =>
       bootCluster({ ...this.lifecycle.bootContext(bootSignal), steps, emit }),
     );

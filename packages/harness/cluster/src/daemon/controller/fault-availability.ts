@@ -18,6 +18,7 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
 import type { ReachFacts } from '../../model/reach/reach.js';
 import { findRefusal } from '../../model/reach/refusals.js';
+import { findOtherDiscovery } from '../../model/plan/discovery-url.js';
 
 /**
  * Throws ClusterError E_FAULT_UNAVAILABLE unless the fault can be injected into the affected nodes, which are
@@ -32,6 +33,10 @@ export async function requireAvailable(
   if (spec.kind === 'corrupt')
     return Promise.all(handles.map((handle) => requireDisk(spec, handle, cluster)));
   rejectIfUnsupported(spec, getUnsupportedReason(spec, cluster.runtime));
+  const otherUrl = spec.kind === 'discovery' ? findOtherDiscovery(cluster) : undefined;
+  rejectIfUnsupported(spec, otherUrl && `the members use ${otherUrl}, which Corral does not run`, [
+    'use --replace discovery-service=PROGRAM, so that Corral runs your service',
+  ]);
   if (spec.kind === 'ip-change') requireSpareAddresses(spec, handles, cluster);
   if ('links' in spec && spec.published === true) {
     const peers = listClientPeers(spec.links);

@@ -21,6 +21,7 @@ import { currentClientPorts, currentDataDirs } from '../../model/store-settings/
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
 
 const queryTimeoutMs = 5_000;
 
@@ -66,6 +67,8 @@ export async function collectNodeFacts(
     programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
   };
   if (canMiss || resetsConnections) await waitAtMost(clock, queryTimeoutMs, query);
+  if (isLinkFault && (await handle.bypassesLinks?.()) === true)
+    programs = [{ name: storeUnit }, ...programs];
   // A `drop` fault also affects etcd's client ports if they are published, because their packets cannot be
   // told apart from the packets of the client proxy.
   const includedPorts =

@@ -11,6 +11,10 @@ import { withoutProblems } from '../../model/status/status.js';
 import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js';
 import type { ControllerParts } from './parts.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
+import { findHostEtcd, findReplacedComponent } from '../../model/plan/replacements.js';
+import type { Component } from '../../model/installation/components.js';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
 
 /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
 export async function changeCode(
@@ -20,24 +24,50 @@ export async function changeCode(
 ): Promise<CodeRolloutReport> {
   const { options, nodes, changes } = parts;
   const { runtime } = options;
-  const { name, etcd } = nodes.plan;
-  if (etcd !== undefined && request.component.program === 'etcd2' && request.text !== undefined) {
-    const message = `"${name}" runs etcd ${etcd.version}, so none of its nodes would run this code`;
-    const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
-    throw new ClusterError('E_CONFIG', message, { remedies });
-  }
+  if (request.text !== undefined) requireDeployable(request.component, nodes.plan);
   const rolloutEnv = createRolloutEnvironment(parts, context);
   const warn = (text: string): void => rolloutEnv.emit({ kind: 'warning', text });
-  const rollOut = (): Promise<CodeRolloutReport> =>
+  const rollOut = async (): Promise<CodeRolloutReport> =>
     request.component.renewal.by === 'cluster'
       ? rollOutDiscovery(request, runtime.discovery, rolloutEnv)
-      : rollOutCode(request, rolloutEnv);
+      : rollOutCode({ ...request, skipReasons: await findSkipReasons(parts, request) }, rolloutEnv);
   if (request.text === undefined) return changes.runReset(rollOut, warn);
   const report = await changes.run(rollOut);
   if (request.inspect !== true) return report;
   const names = report.nodes.map(({ node }) => node);
   const inspectors = await parts.inspectors.describeAll(names, warn, findUnit(request.component));
   return { ...report, inspectors };
+}
+
+/** Throws ClusterError E_CONFIG if the cluster runs another program in place of the component. */
+function requireDeployable({ program }: Component, plan: ClusterPlan): void {
+  const etcd = program === 'etcd2' ? findHostEtcd(plan) : undefined;
+  const other = program === 'discovery-service' ? plan.replace?.[program] : undefined;
+  if ((etcd ?? other) === undefined) return;
+  const message = `"${plan.name}" runs ${other ?? `etcd ${etcd?.version}`}, so none of its nodes would run this code`;
+  const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
+  throw new ClusterError('E_CONFIG', message, { remedies });
+}
+
+/** Finds the nodes whose etcd unit runs another program than the one to deploy, and says which. */
+async function findSkipReasons(
+  { nodes }: ControllerParts,
+  { component, text }: CodeRolloutRequest,
+): Promise<ReadonlyMap<string, string>> {
+  const reasons = new Map<string, string>();
+  if (findUnit(component) !== storeUnit || text === undefined) return reasons;
+  const check = async ({ plan, machine }: NodeHandle): Promise<void> => {
+    const replaced = findReplacedComponent(nodes.plan, plan);
+    if (replaced !== component.replacement?.name)
+      reasons.set(
+        plan.name,
+        `runs ${(replaced && nodes.plan.replace?.[replaced]) ?? "Corral's etcd2"}`,
+      );
+    else if (replaced === undefined && (await machine?.runsOtherProgram?.()) === true)
+      reasons.set(plan.name, `runs another program than Corral's etcd2 in ${storeUnit}`);
+  };
+  await Promise.all(nodes.list().map(check));
+  return reasons;
 }
 
 /** See `rollOutSettings`. */

@@ -1,5 +1,6 @@
 // Derives a cluster's status from what runs on its nodes now. Everything that needs a node's role,
 // member, URLs or health gets them from here.
+import { join } from 'node:path';
 import type { Clock } from '@corral/kit';
 import { listCode } from '../../model/installation/code-files.js';
 import type { ClusterPlan, NodePlan, PublishedPort } from '../../model/plan/cluster-plan.js';
@@ -34,6 +35,7 @@ import type { DiskFault } from './node-disks.js';
 import { ProblemFinder } from './problem-finder.js';
 import type { NodeObservation } from './problem-finder.js';
 import { UserUnitTracker } from './user-unit-tracker.js';
+import { replacementsDirName } from '../../model/installation/components.js';
 
 export type StatusCollectorOptions = {
   readonly runtime: NodeRuntime;
@@ -260,7 +262,10 @@ export class StatusCollector {
       units: info.units.map(toUnitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
       faults: this.#options.listFaults(plan.name),
-      dev: listCode(devDir),
+      dev: {
+        ...listCode(devDir),
+        ...(this.#options.getPlan().replace && listCode(join(devDir, replacementsDirName))),
+      },
       ...(info.code === undefined ? {} : { code: info.code }),
       ...(predatesBuild && info.state === 'running' && { predatesBuild }),
     };

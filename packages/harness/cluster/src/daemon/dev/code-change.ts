@@ -36,6 +36,8 @@ export type CodeChangeOptions = {
   readonly inspectBrk?: boolean | undefined;
   /** Nodes that are about to boot anyway, and are therefore not restarted. */
   readonly bootLater?: readonly string[] | undefined;
+  /** The nodes that would not run the code, each with the reason. */
+  readonly skipReasons?: ReadonlyMap<string, string>;
 };
 
 export class CodeChange implements NodeChange {
@@ -43,6 +45,7 @@ export class CodeChange implements NodeChange {
   readonly noun = 'code';
   readonly errorCode = 'E_DEV_WORSE';
   readonly version: Version;
+  readonly role: Component['role'];
   readonly unit: string | undefined;
   readonly bootUnit: string | undefined;
   readonly minHealthyMs: number;
@@ -58,15 +61,18 @@ export class CodeChange implements NodeChange {
     this.#clock = clock;
     this.leavesUnitDown = options.inspectBrk === true;
     this.version = toCodeVersion(text);
-    this.title = `${component.name} ${this.version ?? 'the installed code'}`;
+    this.title = `${component.replacement?.name ?? component.name} ${this.version ?? 'the installed code'}`;
+    this.role = component.role;
     this.unit = findWatchedUnit(component);
     this.bootUnit = component.renewal.by === 'boot' ? cloudinitUnit : undefined;
     this.minHealthyMs = this.unit === storeUnit ? storeMinHealthyMs : defaultMinHealthyMs;
   }
 
   skipReason(node: NodeStatus): string | undefined {
-    const { component } = this.#options;
-    return runsOn(component, node) ? undefined : `does not run ${component.program}`;
+    const { component, skipReasons } = this.#options;
+    return runsOn(component, node)
+      ? skipReasons?.get(node.name)
+      : `does not run ${component.program}`;
   }
 
   /** A member that waits for a debugger may be the reason for a missing quorum, and its restart ends the wait. */

@@ -3,6 +3,7 @@
 import type { ClusterErrorCode } from '@corral/kit';
 import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
+import type { Role } from '../../model/plan/cluster-plan.js';
 
 /** A short identifier of the code or system on a node. Null means the installed one. */
 export type Version = string | null;
@@ -15,6 +16,8 @@ export interface NodeChange {
   /** The error code to use if the change makes a node less healthy. */
   readonly errorCode: ClusterErrorCode;
   readonly version: Version;
+  /** Limits the change to the nodes that now have this role, unless nodes are named. */
+  readonly role?: Role | undefined;
   /** The unit that is restarted and must then keep running. Undefined if nothing is restarted. */
   readonly unit: string | undefined;
   /** The unit in which the changed program runs, if that is not `unit`. */

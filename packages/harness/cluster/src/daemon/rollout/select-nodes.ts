@@ -21,10 +21,12 @@ type NodeSelection = {
  */
 export function selectNodes(
   status: ClusterStatus,
-  change: Pick<NodeChange, 'noun' | 'skipReason' | 'mayRestoreQuorum'>,
+  change: Pick<NodeChange, 'noun' | 'role' | 'skipReason' | 'mayRestoreQuorum'>,
   names: readonly string[] | undefined,
 ): NodeSelection {
-  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
+  const hasRole = (node: NodeStatus): boolean =>
+    change.role === undefined || isCentral(node) === (change.role === 'central');
+  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? hasRole(node));
   if (!canCheckHealth(status) && !candidates.some((node) => change.mayRestoreQuorum?.(node))) {
     throw new ClusterError(
       'E_NO_QUORUM',

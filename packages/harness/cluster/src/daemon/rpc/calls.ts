@@ -110,7 +110,8 @@ const calls = {
   }).returns<string, Progress>(),
   removeNode: takes({ node: text, user: optionalText }).returns<ClusterStatus, Progress>(),
   dev: takes({
-    component: oneOf(componentNames),
+    component: oneOf([...componentNames, 'proxy']),
+    isReplacement: flag,
     /** The file with the code, which may exceed the size limit of a call. Without it, deployed code is removed. */
     codeFile: optionalText,
     nodes: v.optional(texts),

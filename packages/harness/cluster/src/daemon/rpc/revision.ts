@@ -9,7 +9,7 @@ import type { ClusterState } from '../../model/state/cluster-state.js';
  * Increase this when a call, its parameters or its result change, or when a file that the daemon loads by
  * path moves. The next command then replaces the daemon. A rebuild alone replaces nothing.
  */
-const revision = 10;
+const revision = 11;
 /** The length must not change, because the secret's file is overwritten in place. */
 const secretLength = 32;
 /** The calls that a daemon of any revision may get. Commands need them to list, export, stop and replace it. */

@@ -104,6 +104,10 @@ async function loadFile(source: FileSource, scope: PathScope): Promise<ClusterFi
 function resolveValue(key: string, text: string, scope: PathScope): string {
   if (key === 'mount') return resolveMount(text, scope);
   if (key === 'cloud-config') return resolveCloudConfig(text, scope);
+  if (key === 'replace') {
+    const [name, path] = splitEntry(text);
+    return `${name}=${path && resolvePath(expandHome(path), scope)}`;
+  }
   if (key === 'compose') return resolvePath(expandHome(text), scope);
   if (key === 'set') return resolveSetting(text, scope);
   if (key === 'subnet' && scope.isConfined && !isPrivate(parseSubnetOption(text)))

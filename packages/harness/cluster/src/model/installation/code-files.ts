@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemErrorCode } from '@corral/kit';
 import type { RuntimeKind } from '../plan/cluster-plan.js';
@@ -77,12 +77,13 @@ export function writeProgram(path: string, text: string): void {
 }
 
 export function writeCode(dir: string, program: string, text: string): void {
-  mkdirSync(dir, { recursive: true });
-  writeProgram(codePath(dir, program), text);
+  const path = codePath(dir, program);
+  mkdirSync(dirname(path), { recursive: true });
+  writeProgram(path, text);
   const link = linkPath(dir, program);
   mkdirSync(dirname(link), { recursive: true });
   rmSync(link, { force: true });
-  symlinkSync(`../${program}.mjs`, link);
+  symlinkSync(relative(dirname(link), path), link);
 }
 
 export function removeCode(dir: string, program: string): void {

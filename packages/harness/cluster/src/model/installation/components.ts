@@ -3,6 +3,9 @@
 import { ClusterError, builtinPrograms } from '@corral/kit';
 import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
 import type { NodeStatus } from '../status/status.js';
+import type { Role } from '../plan/cluster-plan.js';
+import { replaceableNames } from '../plan/replacements.js';
+import type { ReplaceableName, Replacements } from '../plan/replacements.js';
 
 export type ComponentName = (typeof componentNames)[number];
 
@@ -20,6 +23,10 @@ export type Component = {
   readonly aliases: readonly string[];
   /** How a node starts running new code: for example by restarting a unit, or by rebooting. */
   readonly renewal: ReloadStrategy;
+  /** The role whose nodes get the code, unless nodes are named. Defaults to both roles. */
+  readonly role?: Role | undefined;
+  /** Set if the code is the user's program from `--replace`. */
+  readonly replacement?: { readonly name: ReplaceableName; readonly path: string };
 };
 
 export const components: readonly Component[] = builtinPrograms.flatMap(
@@ -75,6 +82,29 @@ export function findComponent(nameOrAlias: string): Component {
     .map(({ name, aliases }) => (aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`))
     .join(', ');
   throw new ClusterError('E_USAGE', `unknown component "${nameOrAlias}". Components: ${list}`);
+}
+
+/** The subdirectory of a node's dev directory for the programs from `--replace`, which an upgrade leaves alone. */
+export const replacementsDirName = 'own';
+
+export function replacementProgram(name: ReplaceableName): string {
+  return `${replacementsDirName}/${name}`;
+}
+
+/** Like `selectComponents`, but returns the user's program if it replaces the component in this cluster. */
+export function selectDeployedComponents(
+  nameOrAlias: string,
+  replace: Replacements = {},
+): readonly Component[] {
+  return selectComponents(nameOrAlias).map((component) => {
+    const isProxy = nameOrAlias === 'proxy';
+    const name = isProxy ? 'proxy' : replaceableNames.find((other) => other === component.name);
+    const path = name && replace[name];
+    if (name === undefined || path === undefined)
+      return isProxy ? { ...component, role: 'worker' } : component;
+    const role = isProxy ? 'worker' : 'central';
+    return { ...component, role, program: replacementProgram(name), replacement: { name, path } };
+  });
 }
 
 /** Throws ClusterError E_USAGE if the component cannot open an inspector. */

@@ -3,6 +3,7 @@
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ComposeContainer, ComposePlan, ComposeProject } from './compose-plan.js';
 import type { Preset } from './presets.js';
+import type { Replacements } from './replacements.js';
 
 export type Role = 'central' | 'worker';
 
@@ -57,6 +58,8 @@ export type ClusterSpec = {
   readonly kept?: readonly CloudConfigTarget[];
   /** The etcd implementation on the central nodes. Defaults to `corral`. */
   readonly store?: StoreKind | undefined;
+  /** Programs that replace Corral's components, such as `{ proxy: 'my-proxy.mjs' }`. */
+  readonly replace?: Replacements | undefined;
   /**
    * Set to false to create a cluster of Corral's etcd that serves only the v2 API. Set to true to
    * enable the v3 API at the next start of a cluster that an older version created without it.
@@ -259,8 +262,10 @@ export type ClusterPlan = {
   readonly compose?: ComposePlan;
   /** The real path of the directory in which the cluster was first booted. Absent in plans from older versions. */
   readonly bootDir?: string | undefined;
-  /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
+  /** The program from the host that the members run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
+  /** The absolute paths of the programs from `--replace`. */
+  readonly replace?: Replacements;
   /** The imported data that the cluster started with. Absent if it started empty. */
   readonly data?: InitialData;
   /** Ports on localhost that forward to a live member. Absent if there are none. */
@@ -334,6 +339,7 @@ export type Failover = 'etcd' | 'quick';
  */
 export type OutsideEtcd = 'redirect' | 'keep';
 
+/** The version of a store from `--replace` is empty, because Corral never runs that program on the host. */
 export type RealEtcd = { readonly file: string; readonly version: string };
 
 /** How the initial members find each other. */

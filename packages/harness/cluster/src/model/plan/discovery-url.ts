@@ -27,3 +27,11 @@ export function buildDiscoveryUrl({
     ? `http://${publicHost}/${token}`
     : `http://127.0.0.1:${discoveryPort}/${token}`;
 }
+
+/** Returns the discovery URL of the members, if it is not one of the cluster's own service. */
+export function findOtherDiscovery(plan: ClusterPlan): string | undefined {
+  if (plan.meeting.by !== 'discovery') return undefined;
+  const { url } = plan.meeting;
+  const { hostname, port } = URL.parse(url) ?? {};
+  return hostname === publicHost || port === String(plan.discoveryPort) ? undefined : url;
+}

@@ -91,6 +91,14 @@ export const settingMap: OptionType<NonNullable<ClusterSpec['set']>> = {
   format: (settings) => Object.entries(settings).map((entry) => entry.join('=')),
 };
 
+/** `resolveReplacements` checks the entries, so that library calls are checked too. */
+export const programMap: OptionType<NonNullable<ClusterSpec['replace']>> = {
+  ...text('component=program'),
+  shape: 'map',
+  parse: (texts) => Object.fromEntries(texts.map(splitEntry)),
+  format: (programs) => Object.entries(programs).map((entry) => entry.join('=')),
+};
+
 export const cloudConfigMap: OptionType<ClusterSpec['cloudConfigs']> = {
   ...text('role=file'),
   shape: 'map',

@@ -7,6 +7,7 @@ import {
   cloudConfigMap,
   count,
   portList,
+  programMap,
   settingMap,
   text,
   textList,
@@ -100,6 +101,17 @@ export const clusterOptions: {
       check: 'store of a fresh cluster',
     },
     key: { description: "Corral's etcd, or the real etcd on PATH.", example: 'etcd' },
+  },
+  replace: {
+    flag: 'replace',
+    ...programMap,
+    help: {
+      up: 'run your own program, in any language, as the proxy, discovery-service or kv-raft: proxy=./proxy.mjs',
+    },
+    key: {
+      description: 'Your own programs for the components proxy, discovery-service and kv-raft.',
+      example: '{ proxy: ./proxy.mjs }',
+    },
   },
   failover: {
     flag: 'failover',

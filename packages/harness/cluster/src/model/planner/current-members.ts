@@ -10,7 +10,7 @@ import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
 /**
  * Returns a worker's plan with the current members as its `initial-cluster`, or `node` itself if it needs no
  * change. As long as all founding members remain, a worker joins as its cloud-config says. With a real etcd,
- * `etcdCommand` always passes the current members to the worker's gateway.
+ * `storeCommand` always passes the current members to the worker.
  */
 export function withCurrentMembers(
   plan: ClusterPlan,

@@ -80,7 +80,12 @@ export function makePlan(
     warnings.push({
       text: `the subnet ${spec.subnet} is ignored, because process nodes use loopback addresses`,
     });
-  const shared = { ...allocation, runtime, automaticAgentTtl };
+  // The original discovery service only accepts tokens of 32 hexadecimal digits.
+  const ownToken =
+    spec.replace?.['discovery-service'] === undefined
+      ? allocation.token
+      : createHash('md5').update(allocation.token).digest('hex');
+  const shared = { ...allocation, token: ownToken, runtime, automaticAgentTtl };
   const members = Array.from({ length: spec.central }, (_, i) =>
     planNode(spec, 'central', i + 1, shared),
   );
@@ -110,8 +115,8 @@ export function makePlan(
     ...(allocation.portBlock === undefined ? {} : { portBlock: allocation.portBlock }),
     discoveryPort: allocation.discoveryPort,
     ...planDiscoveryOptions(spec),
-    token: allocation.token,
-    publicTokens: token === undefined || token === allocation.token ? [] : [token],
+    token: ownToken,
+    publicTokens: token === undefined || token === ownToken ? [] : [token],
     size: spec.central,
     meeting: bootstrap,
     outsideEtcd,
@@ -120,6 +125,7 @@ export function makePlan(
     ...planRoleCloudConfigs(spec, shared),
     createdAt: allocation.createdAt,
     ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
+    ...(spec.replace && { replace: spec.replace }),
     ...(spec.ports === undefined ? {} : { ports: spec.ports }),
     ...planNodeRules(spec),
     ...(spec.clusterFile === undefined ? {} : { clusterFile: spec.clusterFile }),

@@ -170,6 +170,7 @@ export function readStoredOptions(
     workers: countNodes('worker'),
     cloudConfigs: Object.fromEntries(roleFiles),
     store: plan.etcd === undefined ? 'corral' : 'etcd',
+    replace: plan.replace,
     failover: requestedFailover(plan),
     from: plan.data?.path,
     ports: plan.ports,

@@ -8,6 +8,7 @@ import { formatList } from '../events/describe-fault.js';
 import { formatDiskRemedy } from './disk-remedy.js';
 import { containerNodesRemedy, decideReach, isWrittenBack } from './reach.js';
 import type { NodeFacts, ReachFacts } from './reach.js';
+import { storeUnit } from '../store-settings/store-unit.js';
 
 type Refusal = { readonly reason: string; readonly remedies: readonly Remedy[] };
 
@@ -34,6 +35,15 @@ function findLinkRefusal(
       ],
     };
   const bypassing = missed.filter(({ cause }) => cause === 'process-node');
+  const unreached = bypassing
+    .filter(({ units }) => units.includes(storeUnit))
+    .map(({ node }) => node);
+  if (links.every(({ from, to }) => unreached.includes(from) || unreached.includes(to))) {
+    return {
+      reason: `${storeUnit} on ${formatList(unreached)} runs a program that connects to the members directly, which only --runtime docker can interrupt`,
+      remedies: [containerNodesRemedy],
+    };
+  }
   if (bypassing.length > 0 && !nodes.some(({ isMember }) => isMember === true)) {
     const units = bypassing.map((miss) => `${formatList(miss.units)} on ${miss.node}`);
     return {

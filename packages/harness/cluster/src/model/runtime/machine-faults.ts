@@ -57,6 +57,8 @@ export type CorruptionObstacle = 'not-mounted' | 'failed-disk' | 'no-match' | 'o
 
 export interface MachineFaultControl {
   getDiskCoverage(): Promise<DiskCoverage>;
+  /** Whether the etcd unit of a cluster with Corral's store runs, or last ran, something else. */
+  runsOtherProgram?(): Promise<boolean>;
   /**
    * Whether an older release created the node. Such a node cannot enter containers that do not run as root, so
    * it cannot reset their connections.

@@ -128,6 +128,8 @@ export interface InspectorAccess {
 
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
+  /** Whether link faults miss the program in the etcd unit. Absent if they reach every program. */
+  bypassesLinks?(): Promise<boolean>;
   readonly cluster: string;
   /**
    * The node's current plan. When etcd is reconfigured, `observedRole` and `observedSettings` change, and so

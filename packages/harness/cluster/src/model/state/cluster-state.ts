@@ -138,6 +138,11 @@ export class ClusterState {
     return join(this.nodeDir(node), 'log');
   }
 
+  /** The log of a discovery service from `--replace` in a process cluster. No node can have this name. */
+  get discoveryLog(): string {
+    return join(this.nodeLogs('discovery'), 'discovery.log');
+  }
+
   listNodeLogDirs(): readonly string[] {
     return listEntries(join(this.dir, 'nodes')).map((node) => this.nodeLogs(node));
   }

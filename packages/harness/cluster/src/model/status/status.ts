@@ -11,6 +11,7 @@ import type {
   Role,
 } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
+import type { Replacements } from '../plan/replacements.js';
 
 export { currentRole, isCentral, membersOf, votersOf };
 
@@ -244,6 +245,8 @@ export type ClusterStatus = {
   readonly timings: { readonly total: number; readonly steps: readonly StepTiming[] };
   /** The etcd binary from the host that the members run. Omitted if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
+  /** The paths of the programs from `--replace`, by component. Omitted if there are none. */
+  readonly replace?: Replacements;
   /** The data that was imported with `--from`. Omitted if the cluster started empty. */
   readonly data?: InitialData;
   /** Ports on localhost that forward to a live member (`--port`). Omitted if there are none. */
@@ -549,6 +552,7 @@ export function stoppedStatus(plan: ClusterPlan): ClusterStatus {
     nodes,
     timings: { total: 0, steps: [] },
     ...(plan.etcd === undefined ? {} : { etcd: plan.etcd }),
+    ...(plan.replace && { replace: plan.replace }),
   };
 }
 

@@ -1,12 +1,10 @@
 // The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
 // cannot route its peer traffic through the link relays by itself. It is therefore given hostnames
 // such as `n2.corral`, which each node's hosts file resolves to the right relay. Does no I/O.
-import { isCentral } from '@corral/check/cluster-view';
 import { linkAddress, linkHost, linkHostname } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
-import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
+import { mapLocalHosts, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
-import { currentUrls } from './observed-store.js';
 
 /** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */
 export const etcdPathOnNode = {
@@ -64,33 +62,6 @@ export function getPeerUrl(node: NodePlan): string {
 function listenPeerUrls(node: NodePlan): string {
   const urls = storeSettings(node).variables.get('ETCD_LISTEN_PEER_URLS') ?? 'http://0.0.0.0:2380';
   return mapLocalHosts(urls, node.address);
-}
-
-/**
- * Returns the command line for a real etcd's unit, or an empty list for Corral's etcd. Workers run
- * etcd's gateway, which forwards connections of any protocol to the members.
- */
-export function etcdCommand(
-  { runtime, etcd }: Pick<ClusterPlan, 'runtime' | 'etcd'>,
-  node: NodePlan,
-  nodes: readonly NodePlan[],
-): readonly string[] {
-  if (etcd === undefined) return [];
-  const program = etcdPathOnNode[runtime];
-  if (node.role === 'central') return [program];
-  const [url = ''] = nodeUrls(node).client;
-  const members = nodes.filter(isCentral).flatMap((member) =>
-    currentUrls(member)
-      .client.slice(0, 1)
-      .map((client) => `${linkHost(member)}:${new URL(client).port}`),
-  );
-  return [
-    program,
-    'gateway',
-    'start',
-    `--listen-addr=${new URL(url).host}`,
-    `--endpoints=${members.join(',')}`,
-  ];
 }
 
 export type HostsEntry = { readonly name: string; readonly address: string };

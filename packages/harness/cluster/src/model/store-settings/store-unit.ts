@@ -23,7 +23,7 @@ export function storeDropIn(
   preCommand = '',
 ): string {
   const values = Object.entries({ ...store, ...environment });
-  if (values.length === 0) return '';
+  if (values.length === 0 && command.length === 0) return '';
   // Run as root, which on a node maps to the user who runs Corral. That user owns the node's files,
   // and may be the only user ID available.
   const execLines =

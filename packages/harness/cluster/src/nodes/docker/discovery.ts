@@ -14,7 +14,14 @@ import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { httpProbe } from '../../model/store-adapters/http-probe.js';
 import { suggestRecreate, planToSpec } from '../../model/planner/up-command.js';
-import { discoveryArgs, discoveryVariables } from '../../model/store-settings/discovery-command.js';
+import {
+  discoveryArgs,
+  discoveryDataDir,
+  discoveryReplacementVariables,
+  discoveryVariables,
+  replacementReadiness,
+} from '../../model/store-settings/discovery-command.js';
+import { replacementCommand } from '../../model/store-settings/store-command.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import {
   caCertLabel,
@@ -28,7 +35,7 @@ import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
 import { MountedDirs, mountPoints } from './container/mounted-dirs.js';
 import { leafCgroupWrapper } from './container/node-container.js';
-import { discoveryDataDir, listDiscoveryVolumes, toVolumeMount } from './container/node-volumes.js';
+import { listDiscoveryVolumes, toVolumeMount } from './container/node-volumes.js';
 import { createPodmanVolumes } from './container/podman.js';
 import { execInContainer } from './exec/exec.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
@@ -51,6 +58,12 @@ const httpPort = 80;
 const optionsFile = 'options.sh';
 const optionsPath = `${mountPoints.dev}/${optionsFile}`;
 const entryScript = `. /usr/lib/corral/take-given; [ ! -e ${optionsPath} ] || . ${optionsPath}; exec "$0" "$@"`;
+
+const [certFile, keyFile] = ['/etc/corral/discovery.crt', '/etc/corral/discovery.key'];
+/** Serves TLS for a program from `--replace`. The shell remains PID 1, which ignores a signal without a handler. */
+const replacementScript = `mkdir -p "$DISC_DATA_DIR"; trap exit TERM
+socat OPENSSL-LISTEN:443,fork,reuseaddr,verify=0,cert=${certFile},key=${keyFile} TCP:127.0.0.1:${httpPort} &
+"$0" "$@" & wait $!`;
 
 type ContainerCreation = {
   readonly caCert: string;
@@ -130,8 +143,8 @@ export class DockerDiscovery {
     try {
       this.#mountedDirs.create();
       await this.#mountedDirs.writeInitialFiles([
-        { path: '/etc/corral/discovery.crt', text: serverCert.cert },
-        { path: '/etc/corral/discovery.key', text: serverCert.key, mode: 0o600 },
+        { path: certFile, text: serverCert.cert },
+        { path: keyFile, text: serverCert.key, mode: 0o600 },
       ]);
       const options = await this.#containerOptions(caCert);
       if (engine.isPodman) await createPodmanVolumes(engine, options);
@@ -164,17 +177,23 @@ export class DockerDiscovery {
         if (engineStatusCode(error) !== 304) throw discoveryError('started', error);
       });
     if (waitsForDebugger) return;
-    const healthUrl = `http://127.0.0.1:${plan.discoveryPort}/health`;
+    const readiness =
+      plan.replace?.['discovery-service'] === undefined
+        ? {
+            url: `http://127.0.0.1:${plan.discoveryPort}/health`,
+            what: 'the discovery service to respond',
+            timeoutMs: bootTimeoutMs,
+          }
+        : replacementReadiness(plan);
     const checkHealth = async (): Promise<true | undefined> => {
-      if ((await httpProbe(healthUrl))?.status === 200) return true;
+      if ((await httpProbe(readiness.url))?.status === 200) return true;
       const state = (await this.inspect())?.State;
       // Do not wait for a container that has exited, because Docker restarts a crashing container
       // forever.
       if (state?.Running !== true || state.Restarting) throw await this.#startupError();
       return undefined;
     };
-    const description = 'the discovery service to respond';
-    await poll(checkHealth, { clock, what: description, timeoutMs: bootTimeoutMs, intervalMs: 20 });
+    await poll(checkHealth, { ...readiness, clock, intervalMs: 20 });
   }
 
   /** Whether the service is down or paused. If its container was removed, the next start creates a new one. */
@@ -246,16 +265,7 @@ export class DockerDiscovery {
       Image: await image(),
       Labels: { ...clusterLabels(key), [caCertLabel]: caCert },
       Entrypoint: ['/bin/sh', '-c', entryScript],
-      Cmd: [
-        '/usr/bin/discovery-service',
-        ...discoveryArgs(plan, '0.0.0.0:443', discoveryDataDir),
-        '--plain-addr',
-        `0.0.0.0:${httpPort}`,
-        '--cert-file',
-        '/etc/corral/discovery.crt',
-        '--key-file',
-        '/etc/corral/discovery.key',
-      ],
+      ...chooseProgram(plan),
       StopSignal: 'SIGTERM',
       ExposedPorts: { [`${httpPort}/tcp`]: {} },
       HostConfig: {
@@ -282,6 +292,22 @@ export class DockerDiscovery {
       },
     };
   }
+}
+
+function chooseProgram(plan: ClusterPlan): Pick<Docker.ContainerCreateOptions, 'Cmd' | 'Env'> {
+  const plainAddress = `0.0.0.0:${httpPort}`;
+  if (plan.replace?.['discovery-service'] === undefined) {
+    const args = discoveryArgs(plan, '0.0.0.0:443', discoveryDataDir);
+    const tlsArgs = ['--cert-file', certFile, '--key-file', keyFile];
+    return {
+      Cmd: ['/usr/bin/discovery-service', ...args, '--plain-addr', plainAddress, ...tlsArgs],
+    };
+  }
+  const variables = discoveryReplacementVariables(plan, plainAddress, `http://${publicHost}`);
+  return {
+    Cmd: ['/bin/sh', '-c', replacementScript, ...replacementCommand('docker', 'discovery-service')],
+    Env: Object.entries(variables).map((entry) => entry.join('=')),
+  };
 }
 
 function discoveryError(action: string, error: unknown): ClusterError {

@@ -99,6 +99,12 @@ export class ContainerMachine extends Machine {
     return super.findUnsupportedReason();
   }
 
+  /** The etcd of an older image cannot be recognized, and is assumed to be Corral's. */
+  override async runsOtherProgram(): Promise<boolean> {
+    const info = await this.#options.inspect();
+    return info !== undefined && supportsFaults(info) && super.runsOtherProgram();
+  }
+
   override async getDiskCoverage(): Promise<DiskCoverage> {
     const { paths: disks } = this.#options.disks;
     if (isStoreOnDisk(this.#options.getNode(), disks)) return { disks, store: 'disk' };

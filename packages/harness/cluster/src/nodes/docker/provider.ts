@@ -25,6 +25,7 @@ import { suggestCorralStore } from '../../model/planner/up-command.js';
 import { describeEtcd, findEtcd } from '../host/real-etcd.js';
 import { clusterFilter, toClusterKey } from './engine/labels.js';
 import { requireHostImages } from './images/host-images.js';
+import { findHostEtcd } from '../../model/plan/replacements.js';
 
 export class DockerProvider implements ClusterProvider {
   readonly #environment: Environment;
@@ -37,7 +38,8 @@ export class DockerProvider implements ClusterProvider {
   async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
-    if (spec.store === 'etcd' && !isLinuxHost()) throw hostEtcdError(spec);
+    if (spec.store === 'etcd' && spec.replace?.['kv-raft'] === undefined && !isLinuxHost())
+      throw hostEtcdError(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
     const { listResources, listClusterNames } = await import('./engine/cluster-resources.js');
     const engine = await this.#connect();
@@ -119,7 +121,8 @@ export class DockerProvider implements ClusterProvider {
   async preflight(plan: ClusterPlan): Promise<string> {
     const { dockerPreflight } = await import('./choose-plan.js');
     const summary = await dockerPreflight(await this.#connect(), plan);
-    return plan.etcd === undefined ? summary : `${summary} · ${describeEtcd(plan.etcd)}`;
+    const etcd = findHostEtcd(plan);
+    return etcd === undefined ? summary : `${summary} · ${describeEtcd(etcd)}`;
   }
 
   async rebindMounts(state: ClusterState, plan: ClusterPlan, signal?: AbortSignal): Promise<void> {

@@ -9,13 +9,19 @@ import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluste
 import { checkSettingNames } from '../../model/store-settings/check-settings.js';
 import { suggestCorralStore, suggestUp } from '../../model/planner/up-command.js';
 import type { Environment } from '../../model/runtime/provider.js';
+import { findHostEtcd } from '../../model/plan/replacements.js';
 
 const versionMin = { major: 3, minor: 4 };
 const defaultPath = '/usr/local/bin:/usr/bin:/bin';
 const execTimeoutMs = 10_000;
 
-/** Returns the first suitable etcd on PATH. Throws ClusterError E_UNSUPPORTED_SYSTEM if there is none. */
+/**
+ * Returns the store from `--replace`, or else the first suitable etcd on PATH. Throws ClusterError
+ * E_UNSUPPORTED_SYSTEM if there is none.
+ */
 export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promise<RealEtcd> {
+  const replacement = spec.replace?.['kv-raft'];
+  if (replacement !== undefined) return { file: replacement, version: '' };
   const rejections: string[] = [];
   for (const file of findOnPath(PATH ?? defaultPath, 'etcd')) {
     const result = await inspectEtcd(file);
@@ -56,9 +62,10 @@ export async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd)
  * Throws ClusterError E_UNSUPPORTED_SYSTEM if the cluster's etcd binary is gone. A cluster keeps
  * using the binary that it was first booted with.
  */
-export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>): void {
+export function requireEtcd(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'replace'>): void {
+  const etcd = findHostEtcd(plan);
   if (etcd === undefined || isExecutableFile(etcd.file)) return;
-  const message = `"${name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
+  const message = `"${plan.name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     remedies: [`put etcd ${etcd.version} or later, or a symlink to it, at ${etcd.file}`],
   });

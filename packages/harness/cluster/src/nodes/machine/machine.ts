@@ -63,6 +63,13 @@ export abstract class Machine implements MachineFaultControl {
     return `${storeUnit} on ${node.name} does not run Corral's /usr/bin/etcd2, and these faults apply only to Corral's own programs`;
   }
 
+  async runsOtherProgram(): Promise<boolean> {
+    if (this.#options.plan.etcd !== undefined) return false;
+    const args = (await this.readStoreArgs()) ?? this.#storeArgs;
+    const scripts: readonly string[] = [machineScripts.store, machineScripts.clock];
+    return args !== undefined && !args.some((arg) => scripts.includes(basename(arg)));
+  }
+
   async getDiskCoverage(): Promise<DiskCoverage> {
     const isSimulated = (await this.findUnsupportedReason()) === undefined;
     return { disks: [], store: isSimulated ? 'simulated' : 'none' };

@@ -48,6 +48,7 @@ import { requireSource } from '../../model/mounts/check-mounts.js';
 import type { MountRule } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { rejectCopyInMount } from './host-mounts.js';
+import { findHostEtcd } from '../../model/plan/replacements.js';
 
 type SessionOptions = RunOptions & { readonly isShell?: boolean; readonly extraEnv?: Environment };
 
@@ -208,7 +209,7 @@ export class ProcessAccess implements NodeAccess {
       hostname: node.hostname,
       address: node.address,
       hosts: listHostsEntries(plan, node.name, plan.nodes),
-      etcd: plan.etcd?.file,
+      etcd: findHostEtcd(plan)?.file,
       programs: findInstallation().programs,
       nodeBinary: process.execPath,
       caCertFile: caCertPath(state.dir),

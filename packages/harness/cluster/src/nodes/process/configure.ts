@@ -7,7 +7,7 @@ import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/installation/code-files.js';
 import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
 import { listOptionDropIns } from '../../model/store-settings/component-options.js';
-import { etcdCommand } from '../../model/store-settings/etcd-plan.js';
+import { storeCommand } from '../../model/store-settings/store-command.js';
 import {
   fleetSettings,
   fleetSettingsPath,
@@ -68,7 +68,7 @@ export async function configureNode(
 }
 
 export function writeSettings({ plan, node, nodes, root }: ProcessNodeOptions): void {
-  writeInRoot(root, storeDropInPath, storeDropIn(node, etcdCommand(plan, node, nodes())));
+  writeInRoot(root, storeDropInPath, storeDropIn(node, storeCommand(plan, node, nodes())));
   for (const { path, text } of listOptionDropIns(node)) writeInRoot(root, path, text);
 }
 

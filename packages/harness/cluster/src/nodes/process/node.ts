@@ -1,7 +1,7 @@
 // A node that runs as host processes. A directory serves as its root file system, its cloud-config
 // is applied there, and a supervisor runs its units.
 import { basename, dirname, join } from 'node:path';
-import { errorMessage, observed } from '@corral/kit';
+import { createDialMap, errorMessage, observed } from '@corral/kit';
 import type { CallServer, Observation } from '@corral/kit';
 import {
   Supervisor,
@@ -74,6 +74,8 @@ import { selectRules } from '../../model/plan/node-rules.js';
 import { ProcessUnitFaults } from './unit-faults.js';
 import { requireMountNamespaces } from './host-mounts.js';
 import { findHostEtcdRefusal, requireNoHostEtcd } from '../host/host-etcd-units.js';
+import { findHostEtcd, findReplacedComponent } from '../../model/plan/replacements.js';
+import { bypassesRelays } from './links/relay-bypass.js';
 
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
@@ -87,6 +89,8 @@ export class ProcessNode implements NodeHandle {
   #state: NodeState = 'stopped';
   #bootFingerprint = '';
   #storeBuildId: string | undefined;
+  /** The last result of `bypassesLinks`, which stands while the node is down. */
+  #bypassesLinks = false;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
   readonly #starts = new StartCoordinator(this);
@@ -255,6 +259,20 @@ export class ProcessNode implements NodeHandle {
     if (result === 'done') return;
     const reason = this.#findUnit(unit)?.reason ?? result;
     throw await unitFailedError(this, unit, `failed to start (${reason})`);
+  }
+
+  async bypassesLinks(): Promise<boolean> {
+    const { plan, nodes, clock } = this.#options;
+    const pid = this.#supervisor?.pidOf(storeUnit);
+    const [clientUrl] = this.clientUrls;
+    if (pid === undefined || clientUrl === undefined || this.#state !== 'running')
+      return this.#bypassesLinks;
+    const isThirdParty =
+      findReplacedComponent(plan, this.plan) === 'proxy' || (await this.machine.runsOtherProgram());
+    const dialMap = createDialMap(`${plan.number}.${this.plan.number}`);
+    const options = { pid, clientUrl, nodes: nodes(), dialMap, clock };
+    this.#bypassesLinks = isThirdParty && (await bypassesRelays(options));
+    return this.#bypassesLinks;
   }
 
   runsInstalledCode(cache: { fingerprint?: string } = {}): boolean {
@@ -498,7 +516,7 @@ export class ProcessNode implements NodeHandle {
         hostname: node.hostname,
         address: node.address,
         hosts: listHostsEntries(plan, node.name, nodes()),
-        etcd: plan.etcd?.file,
+        etcd: findHostEtcd(plan)?.file,
         programs,
         nodeBinary,
         caCertFile: caCertPath(clusterDir),

@@ -23,6 +23,7 @@ import { requireMountNamespaces, sessionMountWarnings } from './host-mounts.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 import { readHostCapacity } from '../host/capacity.js';
 import { requireNoHostEtcd } from '../host/host-etcd-units.js';
+import { findHostEtcd } from '../../model/plan/replacements.js';
 
 export class ProcessProvider implements ClusterProvider {
   protected readonly environment: Environment;
@@ -96,9 +97,10 @@ export class ProcessProvider implements ClusterProvider {
       "add --allow-host-etcd if no unit uses that port; in a test's spec, set allowHostEtcd: true",
     ]);
     await requireMountNamespaces(plan.mount);
-    if (plan.etcd === undefined) return summary;
-    if (plan.portBlock === undefined) await requireNamespaces(plan);
-    return `${summary} · ${describeEtcd(plan.etcd)}`;
+    if ((plan.etcd ?? plan.replace) !== undefined && plan.portBlock === undefined)
+      await requireNamespaces(plan);
+    const etcd = findHostEtcd(plan);
+    return etcd === undefined ? summary : `${summary} · ${describeEtcd(etcd)}`;
   }
 
   hasRunningNodes(): Promise<boolean> {

@@ -1,8 +1,9 @@
 // Tests the settings of real etcd members, which reach each other through per-link addresses.
 import { expect, it } from 'vitest';
-import { etcdCommand, listHostsEntries } from '../../../src/model/store-settings/etcd-plan.js';
+import { listHostsEntries } from '../../../src/model/store-settings/etcd-plan.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
 import { testPlan } from '../../support/plan.js';
+import { storeCommand } from '../../../src/model/store-settings/store-command.js';
 
 const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
 const plan = testPlan({ name: 'e', central: 2, workers: 1 }, { etcd });
@@ -37,7 +38,7 @@ it('gives each node a separate address for every link to another node', () => {
 });
 
 it("runs a worker as an etcd gateway whose endpoints are the members' host names", () => {
-  expect(etcdCommand(plan, w1!, plan.nodes).slice(1)).toEqual([
+  expect(storeCommand(plan, w1!, plan.nodes).slice(1)).toEqual([
     'gateway',
     'start',
     '--listen-addr=127.7.0.101:2379',

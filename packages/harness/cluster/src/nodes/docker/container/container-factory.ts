@@ -12,7 +12,7 @@ import {
   initialDataName,
 } from '../../../model/plan/initial-data.js';
 import { selectRules } from '../../../model/plan/node-rules.js';
-import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
+import { storeCommand } from '../../../model/store-settings/store-command.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { dnsFiles } from './dns-records.js';
@@ -34,6 +34,7 @@ import { listOptionDropIns } from '../../../model/store-settings/component-optio
 import { requireMounts } from '../../../model/mounts/check-mounts.js';
 import { addressFiles } from './change-address.js';
 import { requireNodeImage } from './change-image.js';
+import { findHostEtcd } from '../../../model/plan/replacements.js';
 
 /**
  * The directory in a container that holds the scripts and the rule file for disk, power and clock faults. The
@@ -172,7 +173,7 @@ export class NodeContainerFactory {
 
   get #command(): readonly string[] {
     const { plan, node, nodes } = this.#options;
-    return etcdCommand(plan, node, nodes());
+    return storeCommand(plan, node, nodes());
   }
 }
 
@@ -191,7 +192,7 @@ export async function buildContainerOptions(
     leaseHolder: selectRules(plan.loadImage, node).length > 0 ? plan.createdAt : undefined,
     mountedDirs: getMountedDirs(source),
     discoveryAddress: clusterNetwork(plan).discovery,
-    etcd: plan.etcd?.file,
+    etcd: findHostEtcd(plan)?.file,
     data: mountsData ? join(clusterDir, initialDataName) : undefined,
     hostMounts: selectRules(plan.mount, node),
   });

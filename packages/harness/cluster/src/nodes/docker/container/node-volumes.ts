@@ -18,6 +18,7 @@ import { diskFilesDir } from '../engine/disk-tool.js';
 import { listVolumes } from '../engine/cluster-resources.js';
 import { clusterFilter, resourceName } from '../engine/labels.js';
 import type { ClusterKey, Labels } from '../engine/labels.js';
+import { discoveryDataDir } from '../../../model/store-settings/discovery-command.js';
 
 export type NodeVolume = {
   readonly name: string;
@@ -36,7 +37,6 @@ type NodeRef = { readonly key: ClusterKey; readonly plan: ClusterPlan; readonly 
 const stateDir = '/var/lib';
 /** Has a volume for each shared disk of the node, with that disk's backing file. */
 const sharedFilesDir = '/usr/lib/corral/shared-files';
-export const discoveryDataDir = '/var/lib/discovery';
 
 export function listNodeVolumes({ key, plan, node }: NodeRef): readonly NodeVolume[] {
   const toVolume = (suffix: string, path: string): NodeVolume => ({

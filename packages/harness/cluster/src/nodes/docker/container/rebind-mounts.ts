@@ -7,6 +7,7 @@ import { belongsToCluster, pinnedImageLabel, resourceName } from '../engine/labe
 import { changeImage, copyChangedFiles, recoverImageChange } from './change-image.js';
 import { buildContainerOptions, getMountedDirs } from './container-factory.js';
 import type { ContainerSource } from './container-factory.js';
+import { findHostEtcd } from '../../../model/plan/replacements.js';
 
 /** Replaces the node's container, unless it already mounts the host paths that the plan names. */
 export async function rebindMounts(source: ContainerSource): Promise<void> {
@@ -34,7 +35,8 @@ function hasPlannedSources(
   { plan, node }: ContainerSource,
 ): boolean {
   const sources = selectRules(plan.mount, node).map(({ source }) => source);
-  if (plan.etcd !== undefined) sources.push(plan.etcd.file);
+  const etcd = findHostEtcd(plan);
+  if (etcd !== undefined) sources.push(etcd.file);
   return sources.every((source) => mounts.some(({ Source }) => Source === source));
 }
 

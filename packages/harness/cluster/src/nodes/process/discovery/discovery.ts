@@ -23,6 +23,7 @@ import { startDiscoveryProxy } from './discovery-proxy.js';
 import type { DiscoveryProxy } from './discovery-proxy.js';
 import { startServiceProcess } from './service-process.js';
 import type { DiscoveryService } from './service-process.js';
+import type { StartReplacement } from './replacement-process.js';
 
 type ClusterDiscoveryOptions = {
   readonly plan: ClusterPlan;
@@ -31,6 +32,8 @@ type ClusterDiscoveryOptions = {
   readonly prng: Prng;
   readonly logger: Logger;
   readonly pid: number;
+  /** Starts the program from `--replace`, if there is one. */
+  readonly startReplacement?: StartReplacement | undefined;
 };
 
 const dataDirName = 'discovery';
@@ -76,7 +79,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     this.#options = options;
     const { plan, clusterDir } = options;
     this.#serviceOptions = plan.discoveryOptions;
-    const usesProxy = plan.portBlock === undefined && plan.etcd === undefined;
+    const usesProxy = (plan.portBlock ?? plan.etcd ?? options.startReplacement) === undefined;
     this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
     if (plan.portBlock === undefined)
       this.inspectorAccess = hostInspectorAccess(
@@ -159,6 +162,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
       this.#logFailure(error);
       this.#restarting ??= this.#restart().finally(() => (this.#restarting = undefined));
     };
+    const { startReplacement } = this.#options;
+    if (startReplacement !== undefined) return startReplacement(environment, onFatal);
     const file = codePath(this.devDir, program);
     if (existsSync(file))
       return startServiceProcess({ file, args, environment, listen, clock, onFatal });

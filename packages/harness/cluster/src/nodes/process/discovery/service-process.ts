@@ -73,7 +73,7 @@ export async function startServiceProcess({
   };
 }
 
-function forwardTo(address: DiscoveryServiceOptions['listen']): RequestListener {
+export function forwardTo(address: DiscoveryServiceOptions['listen']): RequestListener {
   return (request, response) => {
     const { method, url: path, headers } = request;
     const upstream = httpRequest({ ...address, method, path, headers, agent: false });

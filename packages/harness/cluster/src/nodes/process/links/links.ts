@@ -1,5 +1,6 @@
 // Manages the links between the nodes of a process cluster. Keeps one relay per source node, target
 // node and service, and the link rules for each direction.
+import { createDialMap } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import { linkAddress } from '../../../model/plan/addresses.js';
@@ -13,6 +14,8 @@ import { LinkRelay } from './relay.js';
 import { bareRelayPort } from '../../../model/plan/bare-ports.js';
 import { isCentral } from '../../../model/status/status.js';
 import { currentUrls } from '../../../model/store-settings/observed-store.js';
+import { findReplacedComponent } from '../../../model/plan/replacements.js';
+import { serveMemberList } from './member-list.js';
 
 /**
  * A service on a node that other nodes connect to. Each service has its own relays, because one can be up
@@ -165,7 +168,14 @@ export class ProcessLinks {
 
   #createRelay(source: NodePlan, target: NodePlan, ports: readonly number[]): LinkRelay {
     const { address, barePorts } = target;
+    const [peerUrl = ''] = currentUrls(target).peer;
+    const needsMemberList =
+      findReplacedComponent(this.#plan, source) === 'proxy' &&
+      peerUrl.startsWith('http:') &&
+      !ports.includes(fleetReportsPort);
+    const dialMap = createDialMap(`${this.#plan.number}.${source.number}`);
     return new LinkRelay({
+      peerServer: needsMemberList ? serveMemberList(peerUrl, dialMap) : undefined,
       ...(barePorts === undefined
         ? { listenHost: linkAddress(this.#plan.number, source.number, target.number) }
         : { listenHost: address, listenPorts: [bareRelayPort(source.number, barePorts)] }),

@@ -3,7 +3,7 @@
 // throttled, reset or refused separately. A cut holds back data and connection closes but drops
 // nothing, so the stream is intact after healing.
 import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import type { AddressInfo, Server, Socket } from 'node:net';
 import {
   isAddressInUse,
   isOutOfDescriptors,
@@ -38,6 +38,8 @@ type RelayOptions = {
   /** Decides whether a new connection is accepted. Connections to `peerPorts` are always accepted. */
   readonly admit?: AdmitConnection | undefined;
   readonly peerPorts?: readonly number[];
+  /** A server that takes the connections to `peerPorts` in place of the target. It is closed with the relay. */
+  readonly peerServer?: Server | undefined;
   /** See `RelayedConnection`. */
   readonly holdsCloses?: () => boolean;
   readonly clock: Clock;
@@ -139,6 +141,7 @@ export class LinkRelay {
 
   close(): void {
     this.markDown();
+    this.#options.peerServer?.close();
     for (const connection of this.#connections) connection.destroy();
     for (const socket of this.#stalledSockets) socket.destroy();
   }
@@ -198,11 +201,14 @@ export class LinkRelay {
           accepted.on('close', () => this.#stalledSockets.delete(accepted));
           return;
         }
-        const { targetHost, peerPorts = [], admit } = this.#options;
+        const { targetHost, peerPorts = [], admit, peerServer } = this.#options;
+        const standIn = peerPorts.includes(port)
+          ? (peerServer?.address() as AddressInfo | null)
+          : null;
         const isExempt = admit === undefined || peerPorts.includes(port);
         connectTarget(
           accepted,
-          { host: targetHost, port },
+          { host: standIn?.address ?? targetHost, port: standIn?.port ?? port },
           isExempt ? () => true : admit,
           (target) => {
             const connection = new RelayedConnection({ ...this.#options, accepted, target }, () =>

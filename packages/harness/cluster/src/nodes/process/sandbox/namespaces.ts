@@ -17,7 +17,7 @@ import {
 } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { planToSpec, suggestCorralStore } from '../../../model/planner/up-command.js';
+import { planToSpec, suggestCorralStore, suggestUp } from '../../../model/planner/up-command.js';
 
 /** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
@@ -219,16 +219,21 @@ async function probeNamespaces(
 }
 
 /**
- * A real etcd needs namespaces to see its node's host names and files. Throws ClusterError
+ * A third-party program needs namespaces to see its node's host names and files. Throws ClusterError
  * E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
  */
 export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
   const error = await probeNamespaces('unit');
   if (error === undefined) return;
-  const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
+  const program = plan.replace === undefined ? 'a real etcd' : 'a program from --replace';
+  const message = `${program} must run in the namespaces of its node, but ${error.message}`;
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     cause: error,
-    remedies: [suggestCorralStore(planToSpec(plan), ', which needs no namespaces')],
+    remedies: [
+      plan.replace === undefined
+        ? suggestCorralStore(planToSpec(plan), ', which needs no namespaces')
+        : suggestUp({ ...planToSpec(plan), runtime: 'docker' }),
+    ],
   });
 }
 

@@ -1,0 +1,88 @@
+import { mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { tmpdir } from 'node:os';
+import { expect, it, onTestFinished } from 'vitest';
+import { readCode } from '../../../src/model/installation/code-files.js';
+import {
+  installReplacement,
+  packReplacement,
+} from '../../../src/model/installation/replacement-code.js';
+import { findOtherDiscovery } from '../../../src/model/plan/discovery-url.js';
+import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
+import { resolveReplacements } from '../../../src/model/plan/replacements.js';
+
+function createDir(): string {
+  const dir = mkdtempDisposableSync(join(tmpdir(), 'corral-replace-'));
+  onTestFinished(() => dir.remove());
+  return dir.path;
+}
+
+it.for([
+  ['#!/bin/sh\r\necho\r\n', 'carriage return'],
+  ['\uFEFF#!/bin/sh\n', 'whose first two bytes are #!'],
+  ['print(1)\n', 'expected a Node script'],
+  ['', 'expected a Node script'],
+] as const)('rejects the program %j with its cause', ([text, cause]) => {
+  const path = join(createDir(), 'program');
+  writeFileSync(path, text);
+
+  expect(() => packReplacement('proxy', path)).toThrow(cause);
+});
+
+it('rejects a missing program, and a directory without one', () => {
+  const dir = createDir();
+
+  expect(() => packReplacement('proxy', join(dir, 'gone'))).toThrow(/proxy=.*gone: not found/);
+  expect(() => packReplacement('proxy', dir)).toThrow('needs a program named run');
+});
+
+it("gives a directory a new hash when one of its files changes, unless that is Git's", () => {
+  const dir = createDir();
+  const hashAfter = (file: string): string => {
+    mkdirSync(join(dir, file, '..'), { recursive: true });
+    writeFileSync(join(dir, file), '');
+    return packReplacement('proxy', dir).hash;
+  };
+  const first = hashAfter('run.mjs');
+
+  expect(hashAfter('.git/HEAD')).toBe(first);
+  expect(hashAfter('lib/helper.mjs')).not.toBe(first);
+});
+
+it('keeps the copy of a node if the program is gone, and fails for a node without one', () => {
+  const dir = createDir();
+  const [path, first, second] = [join(dir, 'proxy.mjs'), join(dir, 'w1'), join(dir, 'w2')];
+  writeFileSync(path, '');
+  installReplacement('proxy', path, [first]);
+  rmSync(path);
+
+  installReplacement('proxy', path, [first]);
+
+  expect(readCode(first, 'own/proxy')).toContain('proxy.mjs');
+  expect(() => installReplacement('proxy', path, [first, second])).toThrow('not found');
+});
+
+it('makes paths absolute, and treats a replaced store as a real etcd', () => {
+  expect(resolveReplacements({ replace: { 'kv-raft': 'store' } })).toEqual({
+    replace: { 'kv-raft': resolve('store') },
+    store: 'etcd',
+  });
+  expect(() => resolveReplacements({ replace: { 'kv-raft': 'a' }, store: 'corral' })).toThrow(
+    'conflicts',
+  );
+  expect(() => resolveReplacements({ replace: { fleet: 'a' } as object })).toThrow('one of proxy');
+  expect(() => resolveReplacements({ replace: { proxy: '' } })).toThrow('COMPONENT=PROGRAM');
+});
+
+it.for([
+  ['https://discovery.etcd.io/a', false],
+  ['http://127.0.0.1:20000/a', false],
+  ['http://127.0.0.1:20001/a', true],
+] as const)(
+  "tells whether %s is another discovery service than the cluster's",
+  ([url, isOther]) => {
+    const plan = { meeting: { by: 'discovery', url }, discoveryPort: 20_000 } as ClusterPlan;
+
+    expect(findOtherDiscovery(plan)).toBe(isOther ? url : undefined);
+  },
+);
