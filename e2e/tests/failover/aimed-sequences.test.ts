@@ -53,7 +53,7 @@ test.concurrent('a worker does not repeat a write whose response was lost', asyn
 }) => {
   const result = await runSequence(loseResponseToWorker, cluster, client);
   if (result.kind === 'passed') return;
-  // Another proxy may keep no idle connections, without which no response can be lost.
+  // Another proxy may keep no idle connections, which this sequence needs. `proxies` still tests the guarantee.
   skip(result.kind === 'not-covered' && cluster.plan.replace?.proxy !== undefined, result.reason);
   expect.fail(`${result.kind}: ${result.reason}`);
 });

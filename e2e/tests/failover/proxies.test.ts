@@ -69,7 +69,7 @@ describe.concurrent('a proxy', () => {
   for (const { name, api, send } of writes) {
     lostResponseTest.extend('apis', [api])(
       `does not repeat a ${name} whose response is lost`,
-      async ({ cluster, proxy, expect, skip }) => {
+      async ({ cluster, proxy, expect }) => {
         // On a slow host, the proxy may notice the cut and avoid the member.
         await repeatSetUp('the response to an applied write to be lost', async (attempt) => {
           await cluster.heal();
@@ -84,7 +84,9 @@ describe.concurrent('a proxy', () => {
           );
           using watch = await RecordedWatch.open(cluster, leader, { api, directory });
 
-          await cluster.partition(member, 'w1', { oneWay: true });
+          // Another proxy may keep no idle connections, so its responses are delayed instead.
+          if (isReplaced) await cluster.slow(member, 'w1', { delayMs: 3_000 });
+          else await cluster.partition(member, 'w1', { oneWay: true });
           const sentKeys = ['a', 'b', 'c'];
           let haveResponses = false;
           const statuses = Promise.all(
@@ -94,13 +96,7 @@ describe.concurrent('a proxy', () => {
             .poll(() => watch.events.length >= 3 || haveResponses, {
               message: 'writes through w1 were neither applied nor answered',
             })
-            .toBe(true)
-            .catch((error: unknown) => {
-              const reason =
-                "an extra of Corral's proxy: keeping idle connections, without which no response can be lost";
-              if (!isReplaced) throw error;
-              skip(watch.events.length === 0, reason);
-            });
+            .toBe(true);
           const appliedBeforeReset = watch.events.map(({ key }) => key[0]);
           // If the reset does not cross the cut, the proxy gives up after its own timeout.
           await cluster.resetConnections('w1', member);

@@ -171,16 +171,16 @@ coreos:
 describe.runIf(canBoot('process'))('on process nodes', () => {
   const up = ['up', '--runtime', 'process', '--central', '1', '--workers', '2'];
 
-  it('refuses a link fault that is aimed at a proxy which bypasses the relays', async () => {
+  it('refuses a link fault that would miss a proxy which bypasses the relays', async () => {
     const { corral, tryCorral, write } = createProject();
     write('forwarder.mjs', forwarder);
     await corral(...up, '--central', '3', '--replace', 'proxy=forwarder.mjs');
 
-    const refused = await tryCorral('fault', 'isolate', 'w1');
+    const refused = await tryCorral('fault', 'isolate', 'n2');
 
     expect(refused.code).not.toBe(0);
     expect(refused.output).toContain('--runtime docker');
-    expect((await corral('fault', 'isolate', 'n2')).output).toContain('not that of etcd2.service');
+    await corral('fault', 'partition', 'n1', '/', 'n2');
   });
 
   it("deploys Corral's proxy only to the workers that run it", async () => {
@@ -215,5 +215,7 @@ coreos:
     expect((await status()).nodes[0]).toMatchObject({ name: 'n1', pid: before?.pid, dev: {} });
     expect((await tryCorral('dev', 'proxy', 'w2')).code).not.toBe(0);
     expect((await tryCorral('fault', 'isolate', 'w2')).output).toContain('--runtime docker');
+    expect((await corral('dev', '--reset', 'proxy')).stdout).toContain('on w1 ·');
+    expect((await corral('fault', 'isolate', 'n1')).output).toContain('not that of etcd2.service');
   });
 });

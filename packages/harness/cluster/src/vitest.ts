@@ -102,6 +102,7 @@ export {
 } from './testing/failover-steps.js';
 export { testHome } from './testing/test-home.js';
 export type { TestSpec } from './testing/test-cluster.js';
+export type { ReplaceableName } from './model/plan/cluster-plan.js';
 export { connectGrpc, getClientUrl } from './testing/node-connections.js';
 export { compactLogs, healBySnapshot, saveSnapshots } from './testing/raft-snapshots.js';
 export { RecordedWatch } from './testing/recorded-watch.js';

@@ -46,7 +46,7 @@ export async function reset(
         .slice(i + 1)
         .filter(({ renewal }) => renewal.by === 'boot');
       const report = await cluster.dev({
-        component: component.name,
+        component: componentName === 'proxy' ? componentName : component.name,
         text: undefined,
         nodes,
         bootLater: await findNodesWithDevCode(cluster, laterBootComponents),

@@ -9,7 +9,7 @@ const testPath = resolve('test/my db.test.ts');
 describe('locateTestResults', () => {
   it('names the file, the suites and the test, and repeats them with the same settings', () => {
     vi.stubEnv('CORRAL_RUNTIME', 'docker');
-    vi.stubEnv('CORRAL_STORE', 'a b');
+    vi.stubEnv('CORRAL_REPLACE', 'proxy=a b');
     vi.stubEnv('CORRAL_API', 'v3');
     const { dir, reproduceCommand } = locateTestResults(testPath, {
       name: 'fails (a.b)\t',
@@ -18,7 +18,7 @@ describe('locateTestResults', () => {
 
     expect(dir).toBe('test-results/test-my-db.test.ts/db-fails-a.b-');
     expect(reproduceCommand).toBe(
-      `CORRAL_RUNTIME=docker CORRAL_API=v3 CORRAL_SEED=${seed} npx vitest run 'test/my db.test.ts' ` +
+      `CORRAL_RUNTIME=docker CORRAL_REPLACE='proxy=a b' CORRAL_API=v3 CORRAL_SEED=${seed} npx vitest run 'test/my db.test.ts' ` +
         String.raw`-t '^db (> )?fails \(a\.b\)\x09$'`,
     );
   });

@@ -77,7 +77,11 @@ export async function resolveSpec(inputs: SpecInputs): Promise<ResolvedSpec> {
   const spec = {
     ...request,
     ...values,
-    ...(values.replace && resolveReplacements(values)),
+    ...(values.replace &&
+      resolveReplacements({
+        ...values,
+        ...(sources.get('store') === 'cluster' && { store: undefined }),
+      })),
     name,
     runtime,
     central: values.central ?? counts.central,

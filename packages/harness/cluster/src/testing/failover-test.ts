@@ -11,7 +11,7 @@ import {
 } from '@corral/check/vitest';
 import type { TestWorkloads } from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
-import type { StoreKind } from '../model/plan/cluster-plan.js';
+import type { StoreKind, ReplaceableName } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
@@ -20,7 +20,6 @@ import { readChoice } from './read-choice.js';
 import { bootTestCluster, defaultSpec, resolvePrograms } from './test-cluster.js';
 import { createEvidenceSaver } from './test-failure.js';
 import { locateClusterFile } from './vitest-defaults.js';
-import type { ReplaceableName } from '../model/plan/replacements.js';
 
 const noExtras: Readonly<Partial<Record<ReplaceableName, string>>> = {};
 
@@ -77,6 +76,10 @@ export function createFailoverTest(testEnvironment: Environment) {
         };
         for (const [name, feature] of Object.entries(neededExtras))
           skip(name in replace, `an extra of Corral's ${name}: ${feature}`);
+        skip(
+          isV2Only && ownStore === 'etcd',
+          'this store is tested with v3, which your proxy only gets with CORRAL_API=v3',
+        );
         const isSelected = (name: ApiName): boolean =>
           (api ?? (isV2Only ? 'v2' : name)) === name && (ownStore !== 'etcd' || name === 'v3');
         skip(!testApis.some(isSelected), `this test needs the ${testApis.join(' or ')} API`);

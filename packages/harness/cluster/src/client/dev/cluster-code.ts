@@ -11,6 +11,7 @@ import type { Validators, WithValidators } from '../../model/plan/validators.js'
 import type { Progress } from '../../model/planner/up-options.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { buildComponent } from './build.js';
+import { findHostEtcd, findReplacedComponent } from '../../model/plan/replacements.js';
 
 type BuildOptions = {
   /** The components to build. Defaults to all components. */
@@ -40,11 +41,15 @@ export async function buildPrograms(
 export function installPrograms(dir: string, state: ClusterState, plan: ClusterPlan): void {
   for (const { program, renewal } of components) {
     const text = readCode(dir, program);
-    if (text === undefined || (program === 'etcd2' && plan.etcd !== undefined)) continue;
+    if (text === undefined || (program === 'etcd2' && findHostEtcd(plan) !== undefined)) continue;
     const targets =
       renewal.by === 'cluster'
         ? [discoveryDevDir(state.dir, plan.runtime)]
-        : plan.nodes.map(({ name }) => state.nodeDevDir(name));
+        : plan.nodes
+            .filter(
+              (node) => program !== 'etcd2' || findReplacedComponent(plan, node) === undefined,
+            )
+            .map(({ name }) => state.nodeDevDir(name));
     for (const target of targets) writeCode(target, program, text);
   }
 }

@@ -1,6 +1,6 @@
 // Finds the components whose code in a cluster differs from the working tree. Code from `corral dev` embeds
 // its sources, and for installed code, the build has recorded their hashes.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { findPackages, findPackagesWithDependencies, tryOrUndefined } from '@corral/kit';
@@ -33,7 +33,11 @@ import { ClusterState } from '../../model/state/cluster-state.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { services, splitSettingName } from '../../model/store-settings/component-options.js';
-import { findReplacedComponent, replaceableNames } from '../../model/plan/replacements.js';
+import {
+  findHostEtcd,
+  findReplacedComponent,
+  replaceableNames,
+} from '../../model/plan/replacements.js';
 import { packReplacement } from '../../model/installation/replacement-code.js';
 
 /** Returns a warning for each outdated component. Corral's own are checked only in a working tree. */
@@ -118,8 +122,8 @@ export async function listOutdatedCode(
 function listOutdatedReplacements(state: ClusterState, status: ClusterStatus): readonly Hint[] {
   return replaceableNames.flatMap((name): readonly Hint[] => {
     const path = status.replace?.[name];
-    const hash = path && tryOrUndefined(() => packReplacement(name, path).hash);
-    if (hash === undefined) return [];
+    if (path === undefined || !existsSync(path)) return [];
+    const hash = tryOrUndefined(() => packReplacement(name, path).hash);
     const discoveryDir = join(discoveryDevDir(state.dir, status.runtime), replacementsDirName);
     const isCurrent = [listCode(discoveryDir), ...status.nodes.map(({ dev }) => dev)].every(
       (code) => (code[name] ?? hash) === hash,
@@ -202,10 +206,11 @@ function listHosts(
   status: ClusterStatus,
 ): readonly (NodeStatus | undefined)[] {
   const { program, renewal } = component;
-  const { nodes, etcd, replace } = status;
+  const { nodes, replace } = status;
   if (renewal.by === 'cluster')
     return replace?.['discovery-service'] === undefined ? [undefined] : [];
-  if (renewal.by === 'nothing' || (program === 'etcd2' && etcd !== undefined)) return [];
+  if (renewal.by === 'nothing' || (program === 'etcd2' && findHostEtcd(status) !== undefined))
+    return [];
   return nodes
     .filter((node) => program !== 'etcd2' || findReplacedComponent(status, node) === undefined)
     .filter((node) => node.state === 'running' && runsOn(component, node));

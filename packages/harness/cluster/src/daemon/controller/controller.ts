@@ -93,7 +93,7 @@ export class Controller implements ControllerParts {
       await this.lifecycle.refreshPlan(name, { rejectsInvalid: true });
       for (const text of this.nodes.warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
-    installReplacements(this.nodes.plan, this.nodes.list(), this.options.runtime.discovery);
+    await installReplacements(this.nodes.plan, this.nodes.list(), this.options.runtime.discovery);
     const total = await this.nodes.watchDisks(signal, (bootSignal) =>
       bootCluster({ ...this.lifecycle.bootContext(bootSignal), steps, emit }),
     );

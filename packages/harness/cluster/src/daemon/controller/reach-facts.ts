@@ -22,6 +22,7 @@ import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
+import { findReplacedComponent } from '../../model/plan/replacements.js';
 
 const queryTimeoutMs = 5_000;
 
@@ -81,6 +82,7 @@ export async function collectNodeFacts(
     dataDir: usesDisks && isCentral(node) ? currentDataDirs(node).dataDir : undefined,
     lacksClientProxy: planClientProxy(plan, node) === undefined,
     isMember: isCentral(node),
+    isReplaced: findReplacedComponent(plan, node) !== undefined,
     unfaultedPorts: advertisesOwnAddress
       ? currentClientPorts(node).filter((port) => !listFaultedPorts(node).includes(port))
       : [],

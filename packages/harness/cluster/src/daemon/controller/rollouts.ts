@@ -58,11 +58,8 @@ async function findSkipReasons(
   if (findUnit(component) !== storeUnit || text === undefined) return reasons;
   const check = async ({ plan, machine }: NodeHandle): Promise<void> => {
     const replaced = findReplacedComponent(nodes.plan, plan);
-    if (replaced !== component.replacement?.name)
-      reasons.set(
-        plan.name,
-        `runs ${(replaced && nodes.plan.replace?.[replaced]) ?? "Corral's etcd2"}`,
-      );
+    const other = (replaced && nodes.plan.replace?.[replaced]) ?? 'no program from --replace';
+    if (replaced !== component.replacement?.name) reasons.set(plan.name, `runs ${other}`);
     else if (replaced === undefined && (await machine?.runsOtherProgram?.()) === true)
       reasons.set(plan.name, `runs another program than Corral's etcd2 in ${storeUnit}`);
   };

@@ -17,7 +17,7 @@ import { requireMounts } from '../../model/mounts/check-mounts.js';
 import type { ControllerParts } from './parts.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 import { requireNoHostEtcd } from '../../nodes/host/host-etcd-units.js';
-import { inheritReplacement } from '../dev/install-replacements.js';
+import { installReplacement } from '../dev/install-replacements.js';
 
 /** How long a membership change waits for a leader. This covers several election timeouts. */
 const electionWaitMs = 10_000;
@@ -72,7 +72,7 @@ export function addNode(
       await nodes.setPlan({ ...nodes.plan, nodes: [...nodes.plan.nodes, plan] });
       await nodes.publisher.publish();
       code.copyTo(nodes.getHandle(plan.name));
-      inheritReplacement(nodes.plan, nodes.getHandle(plan.name), nodes.list());
+      installReplacement(nodes.plan, nodes.getHandle(plan.name), nodes.list());
       await lifecycle.start(plan.name, { signal });
       const handle = nodes.getHandle(plan.name);
       const warning = await nodes.watchDisks(

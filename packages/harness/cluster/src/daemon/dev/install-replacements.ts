@@ -1,40 +1,39 @@
 // Gives the programs from `--replace` to the nodes and the discovery service, before they start.
+import { existsSync } from 'node:fs';
 import { readCode, writeCode } from '../../model/installation/code-files.js';
 import { replacementProgram } from '../../model/installation/components.js';
-import { installReplacement } from '../../model/installation/replacement-code.js';
+import { packReplacement } from '../../model/installation/replacement-code.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { findReplacedComponent, replaceableNames } from '../../model/plan/replacements.js';
+import { findReplacedComponent } from '../../model/plan/replacements.js';
 import type { DiscoveryHandle, NodeHandle } from '../../model/runtime/runtime.js';
 
-export function installReplacements(
+/** Leaves out what already runs, as after the restart of a daemon, because that would not run the new copy. */
+export async function installReplacements(
   plan: ClusterPlan,
   nodes: readonly NodeHandle[],
-  discovery?: DiscoveryHandle,
-): void {
-  for (const name of replaceableNames) {
-    const path = plan.replace?.[name];
-    const targets =
-      name === 'discovery-service'
-        ? [discovery]
-        : nodes.filter((node) => findReplacedComponent(plan, node.plan) === name);
-    const dirs = targets.flatMap((target) => target?.devDir ?? []);
-    if (path !== undefined && dirs.length > 0) installReplacement(name, path, dirs);
-  }
+  discovery: DiscoveryHandle,
+): Promise<void> {
+  if (plan.replace === undefined) return;
+  if ((await discovery.needsStart?.()) !== false) installReplacement(plan, discovery);
+  for (const node of nodes)
+    if (!['running', 'paused'].includes((await node.inspect()).state))
+      installReplacement(plan, node);
 }
 
-/** An added node gets the program of a peer, because the file may have an edit that was never deployed. */
-export function inheritReplacement(
+/**
+ * Installs the user's file, or keeps the previous copy if that file is gone. An added node gets the copy of one of
+ * its `peers` instead, because the file may have an edit that was never deployed.
+ */
+export function installReplacement(
   plan: ClusterPlan,
-  node: NodeHandle,
-  peers: readonly NodeHandle[],
+  target: NodeHandle | DiscoveryHandle,
+  peers: readonly NodeHandle[] = [],
 ): void {
-  const name = findReplacedComponent(plan, node.plan);
-  if (name === undefined) return;
+  const name = 'plan' in target ? findReplacedComponent(plan, target.plan) : 'discovery-service';
+  const path = name && plan.replace?.[name];
+  if (name === undefined || path === undefined || target.devDir === undefined) return;
   const program = replacementProgram(name);
-  const text = peers
-    .values()
-    .map(({ devDir }) => readCode(devDir, program))
-    .find(Boolean);
-  if (text === undefined) installReplacements(plan, [node]);
-  else writeCode(node.devDir, program, text);
+  const dirs = [...peers.map(({ devDir }) => devDir), ...(existsSync(path) ? [] : [target.devDir])];
+  const copies = dirs.values().map((dir) => readCode(dir, program));
+  writeCode(target.devDir, program, copies.find(Boolean) ?? packReplacement(name, path).text);
 }

@@ -54,7 +54,7 @@ export async function runRollout(
   const startedAt = clock.now();
   const baseline = await readBaselineStatus(rolloutEnv);
   const { nodes, skipped } = inAnyState
-    ? selectNodesInAnyState(baseline, names)
+    ? selectNodesInAnyState(baseline, names, change.role)
     : selectNodes(baseline, change, names);
   for (const { node, why: reason } of skipped)
     emit({ kind: 'warning', text: `${node} ${reason}: skipped` });

@@ -1,4 +1,5 @@
 // Selects the nodes for a rollout, and their order. Does no I/O.
+import { currentRole } from '@corral/check/cluster-view';
 import { ClusterError } from '@corral/kit';
 import { explainDamage } from '../../model/status/damage.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
@@ -24,9 +25,7 @@ export function selectNodes(
   change: Pick<NodeChange, 'noun' | 'role' | 'skipReason' | 'mayRestoreQuorum'>,
   names: readonly string[] | undefined,
 ): NodeSelection {
-  const hasRole = (node: NodeStatus): boolean =>
-    change.role === undefined || isCentral(node) === (change.role === 'central');
-  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? hasRole(node));
+  const candidates = listCandidates(status, names, change.role);
   if (!canCheckHealth(status) && !candidates.some((node) => change.mayRestoreQuorum?.(node))) {
     throw new ClusterError(
       'E_NO_QUORUM',
@@ -69,9 +68,19 @@ export function selectNodes(
 export function selectNodesInAnyState(
   status: ClusterStatus,
   names: readonly string[] | undefined,
+  role?: NodeChange['role'],
 ): NodeSelection {
-  const nodes = status.nodes.filter((node) => names?.includes(node.name) ?? true);
-  return { nodes: sortForRollout(nodes, status.leader), skipped: [] };
+  return { nodes: sortForRollout(listCandidates(status, names, role), status.leader), skipped: [] };
+}
+
+function listCandidates(
+  { nodes }: ClusterStatus,
+  names: readonly string[] | undefined,
+  role: NodeChange['role'],
+): readonly NodeStatus[] {
+  return nodes.filter(
+    (node) => names?.includes(node.name) ?? (role ?? currentRole(node)) === currentRole(node),
+  );
 }
 
 /**

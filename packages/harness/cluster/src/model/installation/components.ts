@@ -3,9 +3,8 @@
 import { ClusterError, builtinPrograms } from '@corral/kit';
 import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
 import type { NodeStatus } from '../status/status.js';
-import type { Role } from '../plan/cluster-plan.js';
+import type { Role, ReplaceableName, Replacements } from '../plan/cluster-plan.js';
 import { replaceableNames } from '../plan/replacements.js';
-import type { ReplaceableName, Replacements } from '../plan/replacements.js';
 
 export type ComponentName = (typeof componentNames)[number];
 

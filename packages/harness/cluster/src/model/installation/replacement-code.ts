@@ -1,13 +1,12 @@
 // Packs a user's program into one script, which is deployed like the code from `corral dev`. Each node thus has
 // its own copy, which an edit does not change and a rollout can restore.
+import type { ReplaceableName, Replacements } from '../plan/cluster-plan.js';
 import { lstatSync, readFileSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
+import { errorMessage, systemErrorCode } from '@corral/kit';
 import { optionError } from '../plan/option-error.js';
 import { replaceableNames } from '../plan/replacements.js';
-import type { ReplaceableName, Replacements } from '../plan/replacements.js';
-import { addHashAndSourceMap, readCode, writeCode } from './code-files.js';
-import { replacementProgram } from './components.js';
+import { addHashAndSourceMap } from './code-files.js';
 import { launch, notifyWhenReady } from './launcher.js';
 import type { LaunchOptions } from './launcher.js';
 
@@ -33,22 +32,6 @@ export function checkReplacements(replace: Replacements = {}): void {
     if (replace[name] !== undefined) packReplacement(name, replace[name]);
 }
 
-/** Writes the current version of a program to `devDirs`. If it is gone, they keep the copies that they have. */
-export function installReplacement(
-  name: ReplaceableName,
-  path: string,
-  devDirs: readonly string[],
-): void {
-  const program = replacementProgram(name);
-  try {
-    const { text } = packReplacement(name, path);
-    for (const dir of devDirs) writeCode(dir, program, text);
-  } catch (error) {
-    const hasCopies = devDirs.every((dir) => readCode(dir, program) !== undefined);
-    if (!hasCopies || !(error instanceof ClusterError)) throw error;
-  }
-}
-
 function readProgram(name: ReplaceableName, path: string): LaunchOptions {
   const isDirectory = statSync(path).isDirectory();
   const base = isDirectory ? path : dirname(path);
@@ -67,7 +50,7 @@ function readProgram(name: ReplaceableName, path: string): LaunchOptions {
       data: isLink ? readlinkSync(source) : readFileSync(source, 'base64'),
     };
   });
-  const dir = `/opt/corral/${name}`;
+  const dir = `/opt/corral-programs/${name}`;
   const isNodeScript = nodeScriptPattern.test(entry);
   return {
     name: basename(path),

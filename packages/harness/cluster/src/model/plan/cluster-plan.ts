@@ -3,7 +3,6 @@
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ComposeContainer, ComposePlan, ComposeProject } from './compose-plan.js';
 import type { Preset } from './presets.js';
-import type { Replacements } from './replacements.js';
 
 export type Role = 'central' | 'worker';
 
@@ -323,6 +322,11 @@ export type InitialData = ImportSummary & { readonly path: string };
 export type PlanWarning = { readonly text: string };
 
 export type RuntimeKind = 'process' | 'docker';
+
+export type ReplaceableName = 'proxy' | 'discovery-service' | 'kv-raft';
+
+/** The path of the user's program for each replaced component. */
+export type Replacements = Readonly<Partial<Record<ReplaceableName, string>>>;
 
 /** Corral's own etcd implementation, or a real etcd. */
 export type StoreKind = 'corral' | 'etcd';

@@ -1,15 +1,16 @@
 // The components that `--replace` replaces with the user's programs, and which program a node's etcd unit runs.
 import { resolve } from 'node:path';
-import type { ClusterPlan, ClusterSpec, NodePlan, RealEtcd } from './cluster-plan.js';
+import type {
+  ClusterPlan,
+  ClusterSpec,
+  NodePlan,
+  RealEtcd,
+  ReplaceableName,
+} from './cluster-plan.js';
 import { optionError } from './option-error.js';
 import { expandHome } from './rule-syntax.js';
 
 export const replaceableNames = ['proxy', 'discovery-service', 'kv-raft'] as const;
-
-export type ReplaceableName = (typeof replaceableNames)[number];
-
-/** The path of the user's program for each replaced component. */
-export type Replacements = Readonly<Partial<Record<ReplaceableName, string>>>;
 
 /**
  * Makes the paths of the spec's programs absolute. A replaced store counts as a real etcd, because Corral

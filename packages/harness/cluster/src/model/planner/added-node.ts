@@ -42,7 +42,11 @@ export function prepareAddedNode(
   if (role === 'central') checkOwnIdentity(node, plan);
   const nodes = [...plan.nodes, node];
   const store = withStoreOverrides(node, plan.meeting, centralNodes(nodes), plan.outsideEtcd);
-  const settingWarnings = validateSettings([node], { store: plan.etcd && 'etcd', validators });
+  const settingWarnings = validateSettings([node], {
+    store: plan.etcd && 'etcd',
+    replace: plan.replace,
+    validators,
+  });
   const warnings = [
     ...[...fileWarnings, ...store.warnings, ...settingWarnings].map(({ text }) => text),
     ...outsideEtcdWarnings({ ...plan, nodes }, node),

@@ -44,6 +44,8 @@ export type NodeFacts = {
   /** Whether the node has no client proxy, usually because it runs no etcd. */
   readonly lacksClientProxy?: boolean;
   readonly isMember?: boolean;
+  /** Whether the node's etcd unit runs a program from `--replace`. */
+  readonly isReplaced?: boolean;
   /** The advertised client ports at which Corral cannot tell the host's clients from its own connections. */
   readonly unfaultedPorts?: readonly number[];
   readonly publishedPorts: readonly number[];

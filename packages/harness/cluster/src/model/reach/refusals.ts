@@ -38,7 +38,12 @@ function findLinkRefusal(
   const unreached = bypassing
     .filter(({ units }) => units.includes(storeUnit))
     .map(({ node }) => node);
-  if (links.every(({ from, to }) => unreached.includes(from) || unreached.includes(to))) {
+  // A unit of the user's own only causes a refusal if the fault is aimed at its node.
+  const isAimed = links.every(({ from, to }) => unreached.includes(from) || unreached.includes(to));
+  if (
+    isAimed ||
+    nodes.some(({ name, isReplaced }) => isReplaced === true && unreached.includes(name))
+  ) {
     return {
       reason: `${storeUnit} on ${formatList(unreached)} runs a program that connects to the members directly, which only --runtime docker can interrupt`,
       remedies: [containerNodesRemedy],

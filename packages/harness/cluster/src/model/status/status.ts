@@ -9,9 +9,9 @@ import type {
   PublishedPort,
   RealEtcd,
   Role,
+  Replacements,
 } from '../plan/cluster-plan.js';
 import type { UnitStatus } from './unit-status.js';
-import type { Replacements } from '../plan/replacements.js';
 
 export { currentRole, isCentral, membersOf, votersOf };
 

@@ -30,7 +30,7 @@ import { nodeUrls } from './store-urls.js';
 import { servesV3 } from './v3-setting.js';
 import { optionError } from '../plan/option-error.js';
 
-type SettingsSpec = Pick<ClusterSpec, 'set' | 'store' | 'from'> & WithValidators;
+type SettingsSpec = Pick<ClusterSpec, 'set' | 'store' | 'replace' | 'from'> & WithValidators;
 
 const cloudConfigAdvice = advise(
   'set it in a cloud-config',
@@ -308,7 +308,8 @@ function explainNoEffect(
     return `the etcd on ${nodesLackingSetting.map((node) => node.name).join(' ')} has no such setting`;
   if (component === 'proxy') {
     if (nodes.length === 0) return 'only workers read it, and the cluster has none';
-    if (store === 'etcd') return "the workers run etcd's gRPC proxy";
+    if (store === 'etcd' && (spec.replace?.proxy ?? spec.replace?.['kv-raft']) === undefined)
+      return "the workers run etcd's gRPC proxy";
     return needsV3(option) ? 'only members read it' : undefined;
   }
   if (name === 'bump-revision' && from === undefined)

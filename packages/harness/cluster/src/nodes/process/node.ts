@@ -89,7 +89,7 @@ export class ProcessNode implements NodeHandle {
   #state: NodeState = 'stopped';
   #bootFingerprint = '';
   #storeBuildId: string | undefined;
-  /** The last result of `bypassesLinks`, which stands while the node is down. */
+  /** The last result of `bypassesLinks`, which stands while the program cannot be observed. */
   #bypassesLinks = false;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
@@ -271,7 +271,7 @@ export class ProcessNode implements NodeHandle {
       findReplacedComponent(plan, this.plan) === 'proxy' || (await this.machine.runsOtherProgram());
     const dialMap = createDialMap(`${plan.number}.${this.plan.number}`);
     const options = { pid, clientUrl, nodes: nodes(), dialMap, clock };
-    this.#bypassesLinks = isThirdParty && (await bypassesRelays(options));
+    this.#bypassesLinks = isThirdParty && ((await bypassesRelays(options)) ?? this.#bypassesLinks);
     return this.#bypassesLinks;
   }
 

@@ -29,7 +29,6 @@ import { ProcessNode } from './node.js';
 import type { ProcessNodeOptions } from './node-options.js';
 import type { Capacity } from '../../model/runtime/capacity.js';
 import { readHostCapacity } from '../host/capacity.js';
-import { startReplacement } from './discovery/replacement-process.js';
 
 export type ProcessRuntimeOptions = {
   readonly state: ClusterState;
@@ -64,13 +63,7 @@ export class ProcessRuntime implements NodeRuntime {
     this.#options = options;
     this.#plan = options.plan;
     const { plan, clock, prng, state } = options;
-    this.#discovery = new ClusterDiscovery({
-      ...options,
-      clusterDir: state.dir,
-      ...(plan.replace?.['discovery-service'] !== undefined && {
-        startReplacement: (...args) => startReplacement(options, ...args),
-      }),
-    });
+    this.#discovery = new ClusterDiscovery({ ...options, clusterDir: state.dir });
     this.discovery = this.#discovery;
     this.#links = new ProcessLinks({
       plan,

@@ -3,10 +3,9 @@ import { join, resolve } from 'node:path';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { readCode } from '../../../src/model/installation/code-files.js';
-import {
-  installReplacement,
-  packReplacement,
-} from '../../../src/model/installation/replacement-code.js';
+import { installReplacement } from '../../../src/daemon/dev/install-replacements.js';
+import { packReplacement } from '../../../src/model/installation/replacement-code.js';
+import type { DiscoveryHandle } from '../../../src/model/runtime/runtime.js';
 import { findOtherDiscovery } from '../../../src/model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import { resolveReplacements } from '../../../src/model/plan/replacements.js';
@@ -49,17 +48,19 @@ it("gives a directory a new hash when one of its files changes, unless that is G
   expect(hashAfter('lib/helper.mjs')).not.toBe(first);
 });
 
-it('keeps the copy of a node if the program is gone, and fails for a node without one', () => {
+it('keeps the previous copy if the program is gone, and fails without one', () => {
   const dir = createDir();
-  const [path, first, second] = [join(dir, 'proxy.mjs'), join(dir, 'w1'), join(dir, 'w2')];
+  const path = join(dir, 'service.mjs');
+  const plan = { replace: { 'discovery-service': path } } as ClusterPlan;
+  const install = (devDir: string) => installReplacement(plan, { devDir } as DiscoveryHandle);
   writeFileSync(path, '');
-  installReplacement('proxy', path, [first]);
+  install(dir);
   rmSync(path);
 
-  installReplacement('proxy', path, [first]);
+  install(dir);
 
-  expect(readCode(first, 'own/proxy')).toContain('proxy.mjs');
-  expect(() => installReplacement('proxy', path, [first, second])).toThrow('not found');
+  expect(readCode(dir, 'own/discovery-service')).toContain('service.mjs');
+  expect(() => install(join(dir, 'other'))).toThrow('not found');
 });
 
 it('makes paths absolute, and treats a replaced store as a real etcd', () => {

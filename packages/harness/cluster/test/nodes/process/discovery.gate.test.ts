@@ -9,6 +9,7 @@ import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery
 import { caCertPath } from '../../../src/nodes/process/environment/node-environment.js';
 import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
+import { ClusterState } from '../../../src/model/state/cluster-state.js';
 
 async function createDiscovery(
   clusterDir: string,
@@ -18,6 +19,9 @@ async function createDiscovery(
   return new ClusterDiscovery({
     plan: testPlan({}, { number: 0, discoveryPort: await freePort() }),
     clusterDir,
+    state: new ClusterState(clusterDir, 'unused'),
+    programs: {},
+    nodeBinary: process.execPath,
     pid: process.pid,
     clock,
     prng: seededPrng(1),

@@ -23,17 +23,16 @@ import { startDiscoveryProxy } from './discovery-proxy.js';
 import type { DiscoveryProxy } from './discovery-proxy.js';
 import { startServiceProcess } from './service-process.js';
 import type { DiscoveryService } from './service-process.js';
-import type { StartReplacement } from './replacement-process.js';
+import { startReplacement } from './replacement-process.js';
+import type { ReplacementHost } from './replacement-process.js';
 
-type ClusterDiscoveryOptions = {
+type ClusterDiscoveryOptions = ReplacementHost & {
   readonly plan: ClusterPlan;
   readonly clusterDir: string;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
   readonly pid: number;
-  /** Starts the program from `--replace`, if there is one. */
-  readonly startReplacement?: StartReplacement | undefined;
 };
 
 const dataDirName = 'discovery';
@@ -79,7 +78,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     this.#options = options;
     const { plan, clusterDir } = options;
     this.#serviceOptions = plan.discoveryOptions;
-    const usesProxy = (plan.portBlock ?? plan.etcd ?? options.startReplacement) === undefined;
+    const usesProxy = (plan.portBlock ?? plan.etcd ?? plan.replace?.[program]) === undefined;
     this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
     if (plan.portBlock === undefined)
       this.inspectorAccess = hostInspectorAccess(
@@ -162,11 +161,11 @@ export class ClusterDiscovery implements DiscoveryHandle {
       this.#logFailure(error);
       this.#restarting ??= this.#restart().finally(() => (this.#restarting = undefined));
     };
-    const { startReplacement } = this.#options;
-    if (startReplacement !== undefined) return startReplacement(environment, onFatal);
+    const serviceOptions = { environment, listen, clock, onFatal };
+    if (plan.replace?.[program] !== undefined)
+      return startReplacement(this.#options, plan, serviceOptions);
     const file = codePath(this.devDir, program);
-    if (existsSync(file))
-      return startServiceProcess({ file, args, environment, listen, clock, onFatal });
+    if (existsSync(file)) return startServiceProcess(file, args, serviceOptions);
     const config = readServiceConfig(args, environment);
     if (config === undefined)
       throw new ClusterError('E_FAILED', `${program} only printed its help`);

@@ -3,8 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { ClusterError, poll } from '@corral/kit';
 import { discoveryDevDir } from '../../../model/installation/code-files.js';
 import { discoveryName } from '../../../model/installation/components.js';
+import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { lastLines } from '../../../model/logs/last-lines.js';
-import { findCrash, crashSearchLineCount } from '../../../model/logs/crash.js';
+import { crashSearchLineCount } from '../../../model/logs/crash.js';
 import {
   discoveryDataDir,
   discoveryReplacementVariables,
@@ -20,29 +21,19 @@ import { ensureDirInRoot } from '../sandbox/mount-points.js';
 import { NamespaceSupport, NodeSandbox } from '../sandbox/node-sandbox.js';
 import { UnitProcesses } from '../sandbox/unit-processes.js';
 import { writeAccounts } from '../system-files.js';
-import { forwardTo } from './service-process.js';
-import type { DiscoveryService } from './service-process.js';
+import { exitError, forwardTo } from './service-process.js';
+import type { DiscoveryService, ServiceOptions } from './service-process.js';
 
-export type StartReplacement = (
-  variables: Readonly<Record<string, string>>,
-  onFatal: (error: unknown) => void,
-) => Promise<DiscoveryService>;
+export type ReplacementHost = Pick<ProcessNodeOptions, 'programs' | 'nodeBinary'> & {
+  readonly state: ClusterState;
+};
 
 /** Throws ClusterError E_FAILED with the program's log if it exits before it is ready. */
 export async function startReplacement(
-  {
-    state,
-    plan,
-    clock,
-    programs,
-    nodeBinary,
-  }: Pick<ProcessNodeOptions, 'plan' | 'clock' | 'programs' | 'nodeBinary'> & {
-    readonly state: ClusterState;
-  },
-  variables: Readonly<Record<string, string>>,
-  onFatal: (error: unknown) => void,
+  { state, programs, nodeBinary }: ReplacementHost,
+  plan: ClusterPlan,
+  { environment, listen, clock, onFatal }: ServiceOptions,
 ): Promise<DiscoveryService> {
-  const listen = { host: '127.0.0.1', port: plan.discoveryPort };
   const url = `http://${listen.host}:${listen.port}`;
   const marker = { [nodeMarkerVariable]: `${state.dir}#${discoveryName}` };
   const source = discoveryDevDir(state.dir, 'process');
@@ -60,8 +51,7 @@ export async function startReplacement(
       hostMounts: [{ source, path: devDirOnNode.process, isWritable: false }],
     }),
   });
-  for (const dir of [state.nodeLogs(discoveryName), state.nodeRoot(discoveryName)])
-    mkdirSync(dir, { recursive: true });
+  mkdirSync(state.nodeLogs(discoveryName), { recursive: true });
   ensureDirInRoot(state.nodeRoot(discoveryName), discoveryDataDir);
   writeAccounts(state.nodeRoot(discoveryName));
   await sandbox.prepare();
@@ -73,7 +63,7 @@ export async function startReplacement(
     argv0: undefined,
     environment: {
       PATH: sandboxPath,
-      ...variables,
+      ...environment,
       ...discoveryReplacementVariables(plan, new URL(url).host, url),
     },
     workingDirectory: '/',
@@ -83,12 +73,14 @@ export async function startReplacement(
     account: { name: 'root', uid: 0, gid: 0, home: '/root', shell: '/bin/sh' },
   });
   let failure: ClusterError | undefined;
-  const failed = exited.then(({ code, signal }) => {
-    const lines = lastLines(logFile, crashSearchLineCount);
-    const details = { log: findCrash(lines) ?? lines.slice(-3) };
-    const message = `the discovery service exited with ${code ?? signal}`;
-    return (failure = new ClusterError('E_FAILED', message, { details }));
-  });
+  const failed = exited.then(
+    ({ code, signal }) =>
+      (failure = exitError(
+        'the discovery service',
+        code ?? signal,
+        lastLines(logFile, crashSearchLineCount),
+      )),
+  );
   const readiness = replacementReadiness(plan);
   const isReady = async (): Promise<true | undefined> => {
     if (failure !== undefined) throw failure;

@@ -14,9 +14,7 @@ import { bootTimeoutMs } from '../../../model/runtime/boot-timeout.js';
 
 export type DiscoveryService = Pick<RunningDiscoveryService, 'url' | 'handle' | 'close'>;
 
-type ServiceProcessOptions = Pick<DiscoveryServiceOptions, 'listen' | 'clock' | 'onFatal'> & {
-  readonly file: string;
-  readonly args: readonly string[];
+export type ServiceOptions = Pick<DiscoveryServiceOptions, 'listen' | 'clock' | 'onFatal'> & {
   readonly environment: Readonly<Record<string, string>>;
 };
 
@@ -24,14 +22,11 @@ const stopTimeoutMs = 5_000;
 const outputLengthMax = 16 * 1024;
 
 /** Runs the program in `file`. Throws ClusterError E_FAILED with its log if it exits before it is ready. */
-export async function startServiceProcess({
-  file,
-  args,
-  environment,
-  listen,
-  clock,
-  onFatal,
-}: ServiceProcessOptions): Promise<DiscoveryService> {
+export async function startServiceProcess(
+  file: string,
+  args: readonly string[],
+  { environment, listen, clock, onFatal }: ServiceOptions,
+): Promise<DiscoveryService> {
   const url = `http://${listen.host}:${listen.port}`;
   const child = spawn(process.execPath, [sourceMapsOption, file, ...args], {
     env: { ...environment, [ownerPipeVariable]: '3' },
@@ -46,11 +41,9 @@ export async function startServiceProcess({
     output = `${output}${text}`.slice(-outputLengthMax);
   });
   const exited = new Promise<ClusterError>((resolve) => {
-    child.once('close', (code, signal) => {
-      const lines = output.trimEnd().split('\n');
-      const details = { log: findCrash(lines) ?? lines.slice(-3) };
-      resolve(new ClusterError('E_FAILED', `it exited with ${code ?? signal}`, { details }));
-    });
+    child.once('close', (code, signal) =>
+      resolve(exitError('it', code ?? signal, output.trimEnd().split('\n'))),
+    );
   });
   const killAfter = async <T>(timeoutMs: number, work: Promise<T>): Promise<T> => {
     const timer = clock.setTimer(timeoutMs, () => child.kill('SIGKILL'));
@@ -71,6 +64,15 @@ export async function startServiceProcess({
       await killAfter(stopTimeoutMs, exited);
     },
   };
+}
+
+export function exitError(
+  program: string,
+  status: number | string | null,
+  lines: readonly string[],
+): ClusterError {
+  const details = { log: findCrash(lines) ?? lines.slice(-3) };
+  return new ClusterError('E_FAILED', `${program} exited with ${status}`, { details });
 }
 
 export function forwardTo(address: DiscoveryServiceOptions['listen']): RequestListener {

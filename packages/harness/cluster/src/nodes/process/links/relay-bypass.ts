@@ -1,6 +1,7 @@
 // Finds out whether a third-party program in the etcd unit of a process node connects to the members directly. Link
 // faults then miss it.
-import { get } from 'node:http';
+import http from 'node:http';
+import https from 'node:https';
 import { describeProcess, listPids, listTcpSockets, mapSocketOwners } from '@corral/kit';
 import type { Clock, DialMap } from '@corral/kit';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -18,13 +19,18 @@ type BypassOptions = {
 
 const connectTimeoutMs = 2_000;
 
-/** Holds a watch open meanwhile, because an idle proxy may have no connection to a member. */
-export async function bypassesRelays(options: BypassOptions): Promise<boolean> {
+/**
+ * Holds a watch open meanwhile, because an idle proxy may have no connection to a member. Returns undefined if it
+ * still has none.
+ */
+export async function bypassesRelays(options: BypassOptions): Promise<boolean | undefined> {
   const { pid, clientUrl, nodes, dialMap, clock } = options;
   const clientPorts = nodes.flatMap(currentClientPorts);
   const ports = nodes.flatMap((node) => listPorts(currentUrls(node)));
-  const url = `${clientUrl.replace('https:', 'http:')}/v2/keys/_corral/probe?wait=true`;
-  const watch = get(url, { agent: false }).on('error', () => undefined);
+  const url = `${clientUrl}/v2/keys/_corral/probe?wait=true`;
+  const watch = (url.startsWith('https:') ? https : http)
+    .get(url, { agent: false, rejectUnauthorized: false })
+    .on('error', () => undefined);
   const deadline = clock.now() + connectTimeoutMs;
   try {
     for (;;) {
@@ -34,8 +40,8 @@ export async function bypassesRelays(options: BypassOptions): Promise<boolean> {
         .filter(({ id = '' }) => owners.has(id))
         .map(({ remote }) => remote);
       if (peers.some(({ host }) => dialMap(host) !== host)) return true;
-      const hasForwarded = peers.some(({ port }) => clientPorts.includes(port));
-      if (hasForwarded || watch.destroyed || clock.now() > deadline) return false;
+      if (peers.some(({ port }) => clientPorts.includes(port))) return false;
+      if (watch.destroyed || clock.now() > deadline) return undefined;
     }
   } finally {
     watch.destroy();
