@@ -21,7 +21,7 @@ import {
   discoveryVariables,
   replacementReadiness,
 } from '../../model/store-settings/discovery-command.js';
-import { replacementCommand } from '../../model/store-settings/store-command.js';
+import { replacementCommand } from '../../model/installation/store-command.js';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import {
   caCertLabel,

@@ -7,7 +7,7 @@ import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/installation/code-files.js';
 import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
 import { listOptionDropIns } from '../../model/store-settings/component-options.js';
-import { storeCommand } from '../../model/store-settings/store-command.js';
+import { storeCommand } from '../../model/installation/store-command.js';
 import {
   fleetSettings,
   fleetSettingsPath,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { listHostsEntries } from '../../../src/model/store-settings/etcd-plan.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
 import { testPlan } from '../../support/plan.js';
-import { storeCommand } from '../../../src/model/store-settings/store-command.js';
+import { storeCommand } from '../../../src/model/installation/store-command.js';
 
 const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
 const plan = testPlan({ name: 'e', central: 2, workers: 1 }, { etcd });

@@ -12,7 +12,7 @@ import {
   initialDataName,
 } from '../../../model/plan/initial-data.js';
 import { selectRules } from '../../../model/plan/node-rules.js';
-import { storeCommand } from '../../../model/store-settings/store-command.js';
+import { storeCommand } from '../../../model/installation/store-command.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { dnsFiles } from './dns-records.js';

@@ -11,20 +11,20 @@ import {
   discoveryReplacementVariables,
   replacementReadiness,
 } from '../../../model/store-settings/discovery-command.js';
-import { devDirOnNode, replacementCommand } from '../../../model/store-settings/store-command.js';
+import { devDirOnNode, replacementCommand } from '../../../model/installation/store-command.js';
 import { httpProbe } from '../../../model/store-adapters/http-probe.js';
 import { caCertPath, nodeMarkerVariable } from '../environment/node-environment.js';
-import type { ProcessNodeOptions } from '../node-options.js';
 import type { ClusterState } from '../../../model/state/cluster-state.js';
 import { sandboxPath } from '../sandbox/chroot-mapping.js';
 import { ensureDirInRoot } from '../sandbox/mount-points.js';
+import { writeManagedFile } from '../sandbox/node-root.js';
+import type { RootPlan } from '../sandbox/node-root.js';
 import { NamespaceSupport, NodeSandbox } from '../sandbox/node-sandbox.js';
 import { UnitProcesses } from '../sandbox/unit-processes.js';
-import { writeAccounts } from '../system-files.js';
 import { exitError, forwardTo } from './service-process.js';
 import type { DiscoveryService, ServiceOptions } from './service-process.js';
 
-export type ReplacementHost = Pick<ProcessNodeOptions, 'programs' | 'nodeBinary'> & {
+export type ReplacementHost = Pick<RootPlan, 'programs' | 'nodeBinary'> & {
   readonly state: ClusterState;
 };
 
@@ -53,7 +53,7 @@ export async function startReplacement(
   });
   mkdirSync(state.nodeLogs(discoveryName), { recursive: true });
   ensureDirInRoot(state.nodeRoot(discoveryName), discoveryDataDir);
-  writeAccounts(state.nodeRoot(discoveryName));
+  writeManagedFile(state.nodeRoot(discoveryName), '/etc/passwd', 'root:x:0:0::/root:/bin/sh\n');
   await sandbox.prepare();
   if (sandbox.problem !== undefined) throw new ClusterError('E_FAILED', sandbox.problem);
   const logFile = state.discoveryLog;

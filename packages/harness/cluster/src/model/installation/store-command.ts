@@ -2,14 +2,14 @@
 // Such a program cannot find the link relays by itself, so it is given their host names. Does no I/O.
 import { isCentral } from '@corral/check/cluster-view';
 import { quoteUnitFileWord } from '@corral/kit';
-import { codePath } from '../installation/code-files.js';
-import { replacementProgram } from '../installation/components.js';
+import { codePath } from './code-files.js';
+import { replacementProgram } from './components.js';
 import { linkHost } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan, RuntimeKind, ReplaceableName } from '../plan/cluster-plan.js';
 import { findHostEtcd, findReplacedComponent } from '../plan/replacements.js';
-import { etcdPathOnNode } from './etcd-plan.js';
-import { currentUrls } from './observed-store.js';
-import { isProxy, nodeUrls, withHost } from './store-urls.js';
+import { etcdPathOnNode } from '../store-settings/etcd-plan.js';
+import { currentUrls } from '../store-settings/observed-store.js';
+import { isProxy, nodeUrls, withHost } from '../store-settings/store-urls.js';
 
 export const devDirOnNode = { process: '/run/corral/dev', docker: '/usr/lib/corral/dev' } as const;
 
