@@ -334,7 +334,7 @@ describe('the source code', () => {
       // The target is inside the directory of a cluster, a node or a member, or in a container.
       'try/test-environment/src/temporary-cluster/output-variables.ts': 1,
       'harness/cluster/src/client/export/member-dirs.ts': 2,
-      'harness/cluster/src/model/installation/launcher.ts': 1,
+      'harness/cluster/src/model/installation/launcher-main.ts': 1,
       'harness/cluster/src/nodes/docker/container/change-image.ts': 1,
       'harness/cluster/src/nodes/docker/layer-program/store-directory.ts': 1,
       'harness/cluster/src/nodes/docker/runtime.ts': 1,

@@ -47,7 +47,9 @@ function createProject() {
     expect(result.code, `corral ${args.join(' ')}: ${result.output}`).toBe(0);
     return result;
   };
-  onTestFinished(async () => void (await tryCorral('down', 'default')));
+  onTestFinished(async () => {
+    await tryCorral('down', 'default');
+  });
   return {
     home,
     corral,

@@ -55,7 +55,7 @@ export async function bootTestCluster(
     const explained = explainSource(error, resolved);
     // vitest prints only the message, and the cluster's logs are gone by then.
     if (explained instanceof ClusterError && Array.isArray(explained.details['log']))
-      appendToError(explained, ['', ...explained.details['log']].join('\n  | '));
+      appendToError(explained, ['', explained.details['log']].flat().join('\n  | '));
     if (keepOnFailure && explained instanceof Error)
       appendToError(explained, keepCluster(testHome, name));
     throw explained;

@@ -7,8 +7,8 @@ import { errorMessage, systemErrorCode } from '@corral/kit';
 import { optionError } from '../plan/option-error.js';
 import { replaceableNames } from '../plan/replacements.js';
 import { addHashAndSourceMap } from './code-files.js';
-import { launch, notifyWhenReady } from './launcher.js';
-import type { LaunchOptions } from './launcher.js';
+import { launch, notifyWhenReady } from './launcher-main.js';
+import type { LaunchOptions } from './launcher-main.js';
 
 const programMebibytesMax = 200;
 const nodeScriptPattern = /\.[cm]?[jt]s$/;

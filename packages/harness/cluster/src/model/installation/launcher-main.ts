@@ -44,6 +44,7 @@ export function launch(options: LaunchOptions, notifierCode: string): void {
 export function notifyWhenReady(pid: number, mustRespond: boolean): void {
   const { connect } = process.getBuiltinModule('node:net');
   const { spawnSync } = process.getBuiltinModule('node:child_process');
+  const { setTimeout } = process.getBuiltinModule('node:timers');
   const [url = ''] = (process.env['ETCD_LISTEN_CLIENT_URLS'] ?? '').split(',');
   const { hostname: host, port } = new URL(url);
   const attempt = (): void => {
