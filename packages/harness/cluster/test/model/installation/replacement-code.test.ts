@@ -1,7 +1,8 @@
-import { mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { tmpdir } from 'node:os';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { watchProgram } from '../../../src/client/dev/watch.js';
 import { readCode } from '../../../src/model/installation/code-files.js';
 import { installReplacement } from '../../../src/daemon/dev/install-replacements.js';
 import { packReplacement } from '../../../src/model/installation/replacement-code.js';
@@ -46,6 +47,29 @@ it("gives a directory a new hash when one of its files changes, unless that is G
 
   expect(hashAfter('.git/HEAD')).toBe(first);
   expect(hashAfter('lib/helper.mjs')).not.toBe(first);
+});
+
+it('packs the content of a program that is a symlink', () => {
+  const dir = createDir();
+  writeFileSync(join(dir, 'real.mjs'), 'start();');
+  symlinkSync('real.mjs', join(dir, 'link.mjs'));
+
+  expect(packReplacement('proxy', join(dir, 'link.mjs')).text).toContain(btoa('start();'));
+});
+
+it('watches the files in the directory of a program, and not those beside it', async () => {
+  const dir = createDir();
+  const [inside, beside] = [join(dir, 'program/run.mjs'), join(dir, 'other.mjs')];
+  mkdirSync(join(dir, 'program'));
+  const changes = new Set<string>();
+  const watcher = watchProgram(join(dir, 'program'), (path) => changes.add(path), vi.fn());
+  onTestFinished(watcher.close);
+  await watcher.ready;
+
+  writeFileSync(beside, '');
+  writeFileSync(inside, '');
+
+  await expect.poll(() => [...changes]).toEqual([inside]);
 });
 
 it('keeps the previous copy if the program is gone, and fails without one', () => {
