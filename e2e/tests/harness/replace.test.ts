@@ -1,5 +1,5 @@
 // Tests `--replace` through the CLI: the user's programs run in their slots, and every command tells the truth about them.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -68,7 +68,7 @@ describeEachRuntime('--replace on %s nodes', (runtime) => {
   const up = ['up', '--runtime', runtime, '--central', '1'];
 
   it('runs a proxy that link faults reach, and deploys only working edits of it', async () => {
-    const { corral, tryCorral, write, status, canWrite } = createProject();
+    const { home, corral, tryCorral, write, status, canWrite } = createProject();
     write('my proxy.mjs', `console.log('first version');\n${exampleProxy}`);
     write('corral.yaml', 'workers: 1\nreplace: { proxy: my proxy.mjs }\n');
     await corral(...up);
@@ -100,6 +100,8 @@ describeEachRuntime('--replace on %s nodes', (runtime) => {
     await corral('stop');
     await corral('start');
     expect((await corral('logs', 'w1')).stdout).toContain('third version');
+    rmSync(join(home, 'my proxy.mjs'));
+    expect((await corral('status', '-n', 'default')).output).toContain('no longer exists');
   });
 
   it('runs a discovery service from a directory, behind the public URL', async () => {

@@ -122,7 +122,8 @@ export async function listOutdatedCode(
 function listOutdatedReplacements(state: ClusterState, status: ClusterStatus): readonly Hint[] {
   return replaceableNames.flatMap((name): readonly Hint[] => {
     const path = status.replace?.[name];
-    if (path === undefined || !existsSync(path)) return [];
+    if (path === undefined) return [];
+    if (!existsSync(path)) return [`${name} runs an old copy of ${path}, which no longer exists`];
     const hash = tryOrUndefined(() => packReplacement(name, path).hash);
     const discoveryDir = join(discoveryDevDir(state.dir, status.runtime), replacementsDirName);
     const isCurrent = [listCode(discoveryDir), ...status.nodes.map(({ dev }) => dev)].every(

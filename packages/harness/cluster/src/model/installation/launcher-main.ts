@@ -23,8 +23,10 @@ export function launch(options: LaunchOptions, notifierCode: string): void {
   const { name, dir, files, command, interpreter, mustRespond } = options;
   const shell = (script: string, ...args: string[]): boolean =>
     spawnSync('/bin/sh', ['-c', script, ...args], { stdio: 'inherit' }).status === 0;
+  // Mark the start in the log, so that the errors of an earlier version are not taken for this one's.
+  fs.writeSync(2, `starting ${name}\n`);
   if (interpreter !== undefined && !shell('command -v "$0" >/dev/null', interpreter)) {
-    const remedy = 'install it below /usr for process nodes, or use Node or a static binary';
+    const remedy = "use Node or a static binary, or process nodes, which see the host's /usr";
     fs.writeSync(2, `Error: ${name} needs ${interpreter}, which the node lacks: ${remedy}\n`);
     process.exit(127);
   }
@@ -58,7 +60,7 @@ export function notifyWhenReady(pid: number, mustRespond: boolean): void {
       else if (process.uptime() < 30) setTimeout(attempt, 20);
       else {
         process.stderr.write(`Error: the program did not listen on ${url} within 30 s\n`);
-        process.kill(pid, 'SIGKILL');
+        process.kill(pid);
       }
     });
   };
