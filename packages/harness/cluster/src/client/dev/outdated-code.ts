@@ -123,13 +123,16 @@ function listOutdatedReplacements(state: ClusterState, status: ClusterStatus): r
   return replaceableNames.flatMap((name): readonly Hint[] => {
     const path = status.replace?.[name];
     if (path === undefined) return [];
-    if (!existsSync(path)) return [`${name} runs an old copy of ${path}, which no longer exists`];
+    const command = `corral dev ${name}${nameFlag(status.name)}` as const;
+    if (!existsSync(path))
+      return [
+        `${name} runs a copy of ${path}, which no longer exists; once it is back, deploy it: ${command}`,
+      ];
     const hash = tryOrUndefined(() => packReplacement(name, path).hash);
     const discoveryDir = join(discoveryDevDir(state.dir, status.runtime), replacementsDirName);
     const isCurrent = [listCode(discoveryDir), ...status.nodes.map(({ dev }) => dev)].every(
       (code) => (code[name] ?? hash) === hash,
     );
-    const command = `corral dev ${name}${nameFlag(status.name)}` as const;
     return isCurrent ? [] : [`${name} is older than ${path}; to deploy it: ${command}`];
   });
 }
