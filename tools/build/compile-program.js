@@ -29,6 +29,7 @@ const workloads = {
   'discovery-service': runDiscoveryService,
   etcdctl: runKeyCommands,
   fleetd: runFleetd,
+  systemctl: showSystemctlHelp,
   corral: listClusters,
   daemon: runDaemon,
 };
@@ -163,10 +164,9 @@ async function runKeyCommands() {
   process.exit();
 }
 
-/** Registers with a stub of an empty etcd. A missing control socket keeps fleetd away from the host's systemd. */
+/** Registers with a stub of an empty etcd. */
 async function runFleetd() {
-  const { controlSocketEnvVar } =
-    await import('../../packages/coreos/units/dist/control/open-control.js');
+  await setMissingControlSocket();
   const stub = await startStub(({ method, url = '' }, response) => {
     if (url.includes('wait=true')) return;
     const node = { key: '/a', value: '{}', modifiedIndex: 1, createdIndex: 1 };
@@ -183,7 +183,6 @@ async function runFleetd() {
   writeFileSync(join(dataDir, 'machine-id'), 'a'.repeat(32));
   writeFileSync(join(dataDir, 'fleet.conf'), '');
   Object.assign(process.env, {
-    [controlSocketEnvVar]: join(dataDir, 'none'),
     FLEET_ETCD_SERVERS: stub.url,
     FLEET_PUBLIC_IP: '127.0.0.1',
     FLEET_MACHINE_ID_FILE: join(dataDir, 'machine-id'),
@@ -194,6 +193,18 @@ async function runFleetd() {
   // Whatever has not run by then is only missing from the cache.
   await sleep(300);
   process.exit();
+}
+
+async function showSystemctlHelp() {
+  await setMissingControlSocket();
+  run(['--help']);
+}
+
+/** Makes a program believe that it runs on a process node, which keeps it away from the host's systemd. */
+async function setMissingControlSocket() {
+  const { controlSocketEnvVar } =
+    await import('../../packages/coreos/units/dist/control/open-control.js');
+  process.env[controlSocketEnvVar] = join(dataDir, 'none');
 }
 
 /** An empty CORRAL_HOME and an unreachable Docker socket keep the host's clusters untouched. */

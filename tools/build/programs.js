@@ -33,7 +33,6 @@ const entriesByProgram = {
   },
 };
 const harnessPrograms = ['corral', 'daemon'];
-const shortLivedPrograms = ['coreos-cloudinit', 'etcdctl'];
 /** Scripts call these in loops, so they need a code cache with every Node. */
 const locallyCachedPrograms = ['corral', 'etcdctl'];
 
@@ -70,7 +69,7 @@ export function cachedProgram(name) {
         (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
       );
       const source = addHash(
-        kit.wrapBundleCode(shortLivedPrograms.includes(name) ? makeRequiresLazy(code) : code),
+        kit.wrapBundleCode(harnessPrograms.includes(name) ? code : makeRequiresLazy(code)),
       );
       // The warm-up imports compiled modules. It runs outside dist/, so that a crashing program replaces nothing.
       await update('compiled');

@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-void import('../../../../dist/bin/fleetctl.js');
+require('../../../../dist/programs/fleetctl/start.cjs');

@@ -85,6 +85,7 @@ export const builtinPrograms = [
     package: 'coreos/flannel',
     main: 'flanneld/main',
     place: 'everywhere',
+    isCompiled: true,
     dev: {
       name: 'flanneld',
       renewal: { by: 'unit', unit: 'flanneld.service', end: 'stop' },
@@ -152,6 +153,7 @@ export const builtinPrograms = [
     package: 'coreos/units',
     main: 'programs/systemctl/main',
     place: 'process nodes',
+    isCompiled: true,
   },
   {
     name: 'journalctl',
@@ -177,6 +179,7 @@ export const builtinPrograms = [
     package: 'coreos/fleet',
     main: 'fleetctl/main',
     place: 'everywhere',
+    isCompiled: true,
     dev: { name: 'fleetctl', renewal: { by: 'nothing' } },
   },
   {
@@ -184,6 +187,7 @@ export const builtinPrograms = [
     package: 'coreos/locksmith',
     main: 'locksmithctl/main',
     place: 'everywhere',
+    isCompiled: true,
     dev: { name: 'locksmithctl', renewal: { by: 'nothing' }, aliases: ['locksmith'] },
   },
   {
@@ -191,6 +195,7 @@ export const builtinPrograms = [
     package: 'coreos/locksmith',
     main: 'locksmithd/main',
     place: 'everywhere',
+    isCompiled: true,
     dev: {
       name: 'locksmithd',
       renewal: { by: 'unit', unit: 'locksmithd.service', end: 'stop' },

@@ -16,7 +16,7 @@ function startProgram([name = '', ...args]: readonly string[]): BackgroundProces
   return { exitCode: waitForExitCode(child, name), stop: () => void child.kill() };
 }
 
-process.exitCode = await runFleetctl(process.argv.slice(2), {
+void runFleetctl(process.argv.slice(2), {
   stdout: (text) => void process.stdout.write(text),
   stderr: (text) => void process.stderr.write(text),
   input: process.stdin,
@@ -28,4 +28,6 @@ process.exitCode = await runFleetctl(process.argv.slice(2), {
     waitForExitCode(spawn(name, args, { stdio: 'inherit' }), name),
   startProgram,
   machineId: localMachineId,
+}).then((code) => {
+  process.exitCode = code;
 });

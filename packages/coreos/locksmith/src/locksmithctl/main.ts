@@ -7,7 +7,7 @@ import { runLocksmithctl } from './run.js';
 const interruptController = new AbortController();
 process.once('SIGINT', () => interruptController.abort(new Error('interrupted')));
 
-process.exitCode = await runLocksmithctl(process.argv.slice(2), {
+void runLocksmithctl(process.argv.slice(2), {
   stdout: (text) => void process.stdout.write(text),
   stderr: (text) => void process.stderr.write(text),
   environment: process.env,
@@ -19,4 +19,6 @@ process.exitCode = await runLocksmithctl(process.argv.slice(2), {
   machineId: localMachineId,
   runProgram: ([name = '', ...args]) =>
     waitForExitCode(spawn(name, args, { stdio: 'inherit' }), name),
+}).then((code) => {
+  process.exitCode = code;
 });

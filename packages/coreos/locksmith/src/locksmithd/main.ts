@@ -37,7 +37,7 @@ const machine: Machine = {
 
 const owner = connectToOwner(process.env, () => stopController.abort());
 const stderr = streamLogWriter(process.stderr);
-process.exitCode = await runLocksmithd(process.argv.slice(2), {
+void runLocksmithd(process.argv.slice(2), {
   stdout: (text) => void process.stdout.write(text),
   stderr,
   logger: jsonLogger({ clock: systemClock, write: stderr }),
@@ -49,5 +49,7 @@ process.exitCode = await runLocksmithd(process.argv.slice(2), {
   machineId: localMachineId,
   statusFile: updateStatusFile,
   onProblem: (text) => owner.status(text),
+}).then((code) => {
+  process.exitCode = code;
+  owner.close();
 });
-owner.close();

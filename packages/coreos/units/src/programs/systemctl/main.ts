@@ -11,4 +11,4 @@ if (context === undefined) {
   process.exit(1);
 }
 // Exit explicitly, because a job started with --no-block still holds its connection open.
-process.exit(await runSystemctl(process.argv.slice(2), context));
+void runSystemctl(process.argv.slice(2), context).then((code) => process.exit(code));

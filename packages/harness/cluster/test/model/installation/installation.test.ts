@@ -28,7 +28,7 @@ it('accepts a complete installation', () => {
 });
 
 it.each([
-  ['is missing', 'fleetctl', 'dist/programs/fleetctl.mjs'],
+  ['is missing', 'mk-docker-opts', 'dist/programs/mk-docker-opts.mjs'],
   ['has only its launcher', 'etcd2', 'dist/programs/etcd2/main.cjs'],
 ])('reports a program that %s, and suggests `npm ci`', (_label, name, removedFile) => {
   const dir = createCompleteInstallation();
