@@ -1,4 +1,4 @@
-// Speeds up programs that usually exit before they need TLS, HTTP or child processes. On Node 20, it saves 17% of
+// Speeds up programs that usually run without TLS, HTTP or child processes. On Node 20, it saves 17% of
 // the CPU time of `etcdctl --version`, and 13% of that of `coreos-cloudinit -validate` with a small file.
 
 /**

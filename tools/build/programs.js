@@ -33,6 +33,11 @@ const entriesByProgram = {
   },
 };
 const harnessPrograms = ['corral', 'daemon'];
+/**
+ * These load all of Node's modules at startup. fleetd changes V8's flags before it has used them, and V8 would
+ * then reject their code caches.
+ */
+const eagerPrograms = [...harnessPrograms, 'fleetd'];
 /** Scripts call these in loops, so they need a code cache with every Node. */
 const locallyCachedPrograms = ['corral', 'etcdctl'];
 
@@ -69,7 +74,7 @@ export function cachedProgram(name) {
         (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
       );
       const source = addHash(
-        kit.wrapBundleCode(harnessPrograms.includes(name) ? code : makeRequiresLazy(code)),
+        kit.wrapBundleCode(eagerPrograms.includes(name) ? code : makeRequiresLazy(code)),
       );
       // The warm-up imports compiled modules. It runs outside dist/, so that a crashing program replaces nothing.
       await update('compiled');

@@ -365,7 +365,9 @@ export class PeerTransport implements Transport {
     socket: Socket,
   ): (HelloResponse & { readonly ok: false }) | undefined {
     // Without -peer-client-cert-auth, there is no verified client certificate to check.
-    if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+    // Test `encrypted` first, because using `TLSSocket` loads node:tls.
+    if (!('encrypted' in socket && socket instanceof TLSSocket && socket.authorized))
+      return undefined;
     // An unknown member has no URLs, so only the key usage of its certificate is checked.
     const urls = this.#addresses.get(from) ?? [];
     const problem = checkMemberCertificate(socket.getPeerCertificate(), urls);
