@@ -5,7 +5,7 @@ import {
   createNodeDialMap,
   dialVariable,
   parseNodeAddress,
-  readClientTls,
+  readLazyClientTls,
   redirectEndpoints,
   resolveLocalHost,
   withoutPassword,
@@ -50,7 +50,7 @@ export function connect(
     dialMap: (host) => dialMap(resolveLocalHost(host, parseNodeAddress(dialSetting))),
     username: options.get('etcd-username'),
     password: options.get('etcd-password'),
-    ...(ignoresTlsFiles ? {} : readClientTls(files, environment)),
+    ...(ignoresTlsFiles ? {} : readLazyClientTls(files, environment)),
     onRequest: (endpoint, { method, path }) =>
       trace(`${method} ${withoutPassword(endpoint)}${path}\n`),
   });

@@ -7,7 +7,7 @@ import {
   jsonLogger,
   localMachineId,
   randomPrng,
-  readClientTls,
+  readLazyClientTls,
   redirectEndpoints,
   stackSuffix,
   streamLogWriter,
@@ -52,7 +52,7 @@ function connect(settings: FlanneldSettings, logger: Logger): EtcdClient {
     username: settings['etcd-username'] || undefined,
     password: settings['etcd-password'] || undefined,
     dialMap,
-    ...(ignoresTlsFiles ? {} : readClientTls(files, process.env)),
+    ...(ignoresTlsFiles ? {} : readLazyClientTls(files, process.env)),
   });
 }
 
