@@ -132,7 +132,7 @@ export class StatusCollector {
           const node = queriedNodes.find(({ name }) => name === plan.name);
           return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
         }),
-      (missing) => void (missingList = missing),
+      { allowCached: !isThorough, onMissingList: (missing) => void (missingList = missing) },
     );
     const listedNodes = queriedNodes.map((node) => withMembership(node, membership.current));
     const checkedNodes = await this.#problems.addProblems(

@@ -30,6 +30,12 @@ type MemberListSource = Pick<
  */
 export type MissingMemberList = MissingObservation & { readonly isPermanent?: boolean };
 
+type RefreshOptions = {
+  /** Skips the request if the member that provided the last list has applied nothing since. */
+  readonly allowCached?: boolean;
+  readonly onMissingList?: (missing: MissingMemberList) => void;
+};
+
 /** The timeout for reading the member list, which is the same as for a node's status request. */
 const listTimeoutMs = 1_000;
 
@@ -41,6 +47,7 @@ export class MembershipTracker {
   #savedJson: string;
   /** The applied index of the member that provided the current list. */
   #listIndex = 0;
+  #lastRead: { readonly version: string; readonly list: readonly ListedMember[] } | undefined;
 
   /** `file` is the path at which the member list is saved. Without it, the list is kept only in memory. */
   constructor(clock: Clock, store: MemberQueries, file?: string) {
@@ -84,9 +91,9 @@ export class MembershipTracker {
    */
   async refresh(
     nodes: readonly QueriedNode[],
-    onMissingList?: (missing: MissingMemberList) => void,
+    { allowCached = false, onMissingList }: RefreshOptions = {},
   ): Promise<readonly OtherMember[]> {
-    const missing = await this.#updateList(nodes);
+    const missing = await this.#updateList(nodes, allowCached);
     if (missing !== undefined) onMissingList?.(missing);
     return Promise.all(
       this.#current.others.map(async (member) => {
@@ -96,13 +103,21 @@ export class MembershipTracker {
     );
   }
 
-  async #updateList(nodes: readonly QueriedNode[]): Promise<MissingMemberList | undefined> {
+  async #updateList(
+    nodes: readonly QueriedNode[],
+    allowCached: boolean,
+  ): Promise<MissingMemberList | undefined> {
     const indexBefore = this.#listIndex;
     const source = await this.#findSource(nodes);
     if (source?.url === undefined) return notObserved('no member has a current list');
-    const list = await this.#readList(source.url, nodes);
-    if ('reason' in list) return list;
     const index = appliedIndexOf(source);
+    const version = [source.memberId, source.raft?.term, index].join();
+    // An index of 0 means that the member does not report one.
+    const cached = allowCached && index > 0 ? this.#lastRead : undefined;
+    const list =
+      cached?.version === version ? cached.list : await this.#readList(source.url, nodes);
+    if ('reason' in list) return list;
+    this.#lastRead = { version, list };
     // Discard this list if a concurrent refresh has stored a newer one in the meantime.
     const isOutdated = this.#listIndex !== indexBefore && index < this.#listIndex;
     if (isOutdated) return undefined;

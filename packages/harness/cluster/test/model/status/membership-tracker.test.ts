@@ -40,8 +40,10 @@ const nodeMembers = [
 function refresh(
   tracker: MembershipTracker,
   nodes: readonly Pick<NodeStatus, 'clientUrls' | 'memberId' | 'raft'>[],
+  options?: Parameters<MembershipTracker['refresh']>[1],
 ) {
-  return tracker.refresh(nodes.map((node, i) => ({ ...node, peerUrls: [], plan: nodePlans[i]! })));
+  const queried = nodes.map((node, i) => ({ ...node, peerUrls: [], plan: nodePlans[i]! }));
+  return tracker.refresh(queried, options);
 }
 
 describe("a node's member", () => {
@@ -69,6 +71,28 @@ describe("a node's member", () => {
     // n2 has never responded, so its custom host name cannot be recognized.
     expect(['n1', 'n2', 'n3'].filter((name) => tracker.isRemoved(name))).toEqual(['n3']);
   });
+
+  it.for([
+    ['nothing has changed', {}, true, false],
+    ['nothing has changed, but the cache is not allowed', {}, false, true],
+    ['the member has applied an entry', { raft: { ...raft, applied: 6 } }, true, true],
+    ['the term has changed', { raft: { ...raft, term: 3 } }, true, true],
+  ] as const)(
+    'is looked up in a cached or a new list if %s',
+    async ([, change, allowCached, isNew]) => {
+      const tracker = new MembershipTracker(systemClock, v2Adapter);
+      await report(tracker, nodeMembers);
+      const url = await startFakeStore({
+        '/v2/members': { members: withoutN3 },
+        '/debug/member': { serves: true, learners: [] },
+      });
+      const n1 = { clientUrls: [url], memberId: 'a1', raft, ...change };
+
+      await refresh(tracker, [n1, unresponsive, unresponsive], { allowCached });
+
+      expect(tracker.isRemoved('n3')).toBe(isNew);
+    },
+  );
 
   it('is saved as removed at the next refresh, if the first write of the file failed', async () => {
     const file = join(createTempDir(), 'missing', 'membership.json');
