@@ -1,7 +1,7 @@
 // Resolves paths inside a directory that acts as a root file system. Symbolic links are resolved as
 // under chroot(2), so no path or link can escape the directory.
 import { lstatSync, readlinkSync } from 'node:fs';
-import { join, posix, resolve } from 'node:path';
+import { posix, resolve } from 'node:path';
 
 /** The programs in a root see the host's `source` at `path`. The host sees an empty mount point. */
 export type BindMount = {
@@ -33,9 +33,9 @@ export function resolveInRoot(
   const toHostPath = (parts: readonly string[]): string => {
     const inside = `/${parts.join('/')}`;
     const mount = mounts.find((candidate) => `${inside}/`.startsWith(`${candidate.path}/`));
-    return mount === undefined
-      ? join(base, ...parts)
-      : mount.source + inside.slice(mount.path.length);
+    if (mount !== undefined) return mount.source + inside.slice(mount.path.length);
+    // `join` would normalize the whole path again for each component, which costs more than its lstat.
+    return parts.length === 0 ? base : base === '/' ? inside : base + inside;
   };
   const pending = splitPath(posix.normalize(`/${path}`));
   let resolved: string[] = [];

@@ -33,12 +33,14 @@ const invocationPrefix = 'INVOCATION_ID=';
 type ScannedProcess = {
   /** The inode of /proc/PID, which changes when the PID is reused. */
   readonly inode: number;
-  readonly isKernelThread: boolean;
+  /** Whether it is a kernel thread or older than this process, and so cannot belong to a unit that this process runs. */
+  readonly isUnrelated: boolean;
   invocationId?: string | undefined;
 };
 
 /** The last scan's results by PID, so that a unit's stop need not read the environments of all other units. */
 let lastScan = new Map<number, ScannedProcess>();
+let ownStartTime: number | undefined;
 
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
 export function findInvocationProcesses(invocationId: string): readonly ProcessInfo[] {
@@ -48,9 +50,9 @@ export function findInvocationProcesses(invocationId: string): readonly ProcessI
     const entry = identify(pid);
     if (entry === undefined) return [];
     scan.set(pid, entry);
-    // Skip kernel threads and processes known to have another invocation ID. Reread a process that had no
+    // Skip unrelated processes and those known to have another invocation ID. Reread a process that had no
     // ID, because it may be a wrapper that gets one when it calls exec.
-    if (entry.isKernelThread || (entry.invocationId ?? invocationId) !== invocationId) return [];
+    if (entry.isUnrelated || (entry.invocationId ?? invocationId) !== invocationId) return [];
     const id = readInvocationId(pid);
     // Do not cache an ID that was only inherited from the systemd unit in which Corral itself runs, because
     // an exec may still replace it.
@@ -72,7 +74,9 @@ function identify(pid: number): ScannedProcess | undefined {
   if (inode === undefined) return undefined;
   const entry = lastScan.get(pid);
   if (entry?.inode === inode) return entry;
-  return { inode, isKernelThread: ((readLiveStat(pid)?.flags ?? 0) & kernelThreadFlag) !== 0 };
+  ownStartTime ??= readLiveStat(process.pid)?.startTime ?? 0;
+  const { flags = 0, startTime = Infinity } = readLiveStat(pid) ?? {};
+  return { inode, isUnrelated: (flags & kernelThreadFlag) !== 0 || startTime < ownStartTime };
 }
 
 /**

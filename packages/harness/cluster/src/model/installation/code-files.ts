@@ -10,6 +10,7 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -133,6 +134,8 @@ export function codePath(dir: string, program: string): string {
 
 function listFiles(dir: string): readonly string[] {
   try {
+    // Most nodes have no such directory, and an error costs far more than this check.
+    if (statSync(dir, { throwIfNoEntry: false }) === undefined) return [];
     return readdirSync(dir).sort();
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return [];
