@@ -1,4 +1,6 @@
 // Boots fleet clusters for the stories, and runs units that record their own starts and stops.
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { withNodeImage } from '@corral/cluster/testing';
 import { errorMessage, poll, systemClock } from '@corral/kit';
@@ -94,8 +96,8 @@ ${xFleet.join('\n')}
 export async function readRuns(cluster: Cluster): Promise<readonly Run[]> {
   const { nodes } = await cluster.status({ units: false });
   const runningNodes = nodes.filter(({ state }) => state === 'running');
-  const runsByNode = runningNodes.map(async ({ name: node }) => {
-    const log = await runScript(cluster, node, `[ ! -e ${runLog} ] || cat ${runLog}`);
+  const runsByNode = runningNodes.map(async ({ name: node, root }) => {
+    const log = await readRunLog(cluster, node, root);
     const events = log.split('\n').map((line) => line.split(' '));
     return events.flatMap(([unit = '', event, ms], i) => {
       if (event !== 'start') return [];
@@ -104,6 +106,13 @@ export async function readRuns(cluster: Cluster): Promise<readonly Run[]> {
     });
   });
   return (await Promise.all(runsByNode)).flat();
+}
+
+/** Reads from the node's directory on the host if it has one, because a command on the node needs a new sandbox. */
+async function readRunLog(cluster: Cluster, node: string, root: string | null): Promise<string> {
+  if (root === null) return runScript(cluster, node, `[ ! -e ${runLog} ] || cat ${runLog}`);
+  const path = join(root, runLog);
+  return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }
 
 export function isRunning({ stopMs }: Run): boolean {
