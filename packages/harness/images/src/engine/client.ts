@@ -1,11 +1,12 @@
 // Creates dockerode's clients, and corrects what its transport, docker-modem, gets wrong: it never settles a
-// request whose response is cut short, it reaches a TCP address through the deprecated `url.parse`, and it uses
-// Node's global agent, which NODE_USE_ENV_PROXY=1 points at a proxy.
+// request whose response is cut short, it reaches a TCP address through the deprecated `url.parse`, it uses
+// Node's global agent, which NODE_USE_ENV_PROXY=1 points at a proxy, and it formats debug messages that are off.
 import { existsSync } from 'node:fs';
 import { Agent, IncomingMessage } from 'node:http';
 import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { inspect } from 'node:util';
 import type Docker from 'dockerode';
 import { ClusterError, createHttpsAgent, systemErrorCode, unbracketHost } from '@corral/kit';
 import { readDockerCliFile } from './docker-cli-files.js';
@@ -37,6 +38,8 @@ export function createClientFactory({ address, settings = {} }: EngineEndpoint):
       response.once('error', (error) => request.emit('error', error)),
     ),
   );
+  // docker-modem formats the options of each request to any depth, which would include every open connection.
+  Object.assign(agent, { [inspect.custom]: () => '[Agent]' });
   // Unused options are empty, because dockerode fills in missing ones from DOCKER_HOST.
   const unused = { host: '', port: '', ca: '', cert: '', key: '', pathPrefix: '' };
   const options = { ...unused, protocol: 'http' as const, ...transport, agent };

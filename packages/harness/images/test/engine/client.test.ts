@@ -5,6 +5,7 @@ import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { finished } from 'node:stream/promises';
 import { text } from 'node:stream/consumers';
+import { inspect } from 'node:util';
 import type Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
@@ -71,4 +72,11 @@ it("names the daemon's host in a request over TCP", async () => {
   );
 
   expect(await docker.listImages()).toEqual([`${address}/v1.52/images/json`]);
+});
+
+it('keeps the open connections out of the debug message that docker-modem formats for each request', async () => {
+  const { docker } = await connect((_, response) => response.writeHead(200).flushHeaders());
+  (await docker.getEvents()).on('error', () => undefined);
+
+  expect(inspect(docker.modem, { showHidden: true, depth: null })).not.toContain('Socket {');
 });
