@@ -54,7 +54,7 @@ export abstract class Machine implements MachineFaultControl {
   async findUnsupportedReason(): Promise<string | undefined> {
     const { plan, node } = this.#options;
     if (plan.etcd !== undefined)
-      return `${node.name} is in a cluster that runs a real etcd or your own store, and these faults apply only to Corral's own programs`;
+      return `${node.name} is in a cluster with --store etcd or --replace kv-raft, and these faults apply only to Corral's own programs`;
     const args = (await this.readStoreArgs()) ?? this.#storeArgs;
     if (args === undefined || args.some((arg) => basename(arg) === machineScripts.store))
       return undefined;

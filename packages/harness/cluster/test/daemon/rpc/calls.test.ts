@@ -25,7 +25,13 @@ describe('daemon RPC dispatch', () => {
   it("passes on the parameters that select a unit, a node's own file and an inspector", async () => {
     const spec = { kind: 'kill', node: 'n1', unit: 'app.service' };
     const nodeFile = { cloudConfig: { file: 'a.yaml', text: '' }, ignoreUnknown: true };
-    const code = { component: 'kv-raft', codeFile: '/code', inspect: true, inspectBrk: true };
+    const code = {
+      component: 'kv-raft',
+      isReplacement: true,
+      codeFile: '/code',
+      inspect: true,
+      inspectBrk: true,
+    };
 
     expect(await send('inject', { spec })).toEqual({ spec, forMs: 0 });
     expect(await send('addNode', { role: 'worker', nodeFile })).toEqual({
