@@ -19,10 +19,10 @@ export default class SummaryReporter {
    * @type {Set<string>}
    */
   #skipReasons = new Set();
+  #skippedExtras = 0;
   #result = {
     passed: 0,
     skipped: 0,
-    extras: 0,
     failures: /** @type {string[]} */ ([]),
     proven: /** @type {string[]} */ ([]),
     durations: /** @type {Record<string, number>} */ ({}),
@@ -40,14 +40,15 @@ export default class SummaryReporter {
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
       else if (result.passed + result.failures.length + result.skipped > 0)
-        process.stdout.write(formatSuiteSummary(result, result.extras));
+        process.stdout.write(formatSuiteSummary(result, this.#skippedExtras));
     });
   }
 
   /** @param {readonly TestModule[]} testModules @param {readonly SerializedError[]} unhandledErrors */
   onTestRunEnd(testModules, unhandledErrors) {
     // In watch mode, the summary describes the last run.
-    Object.assign(this.#result, { passed: 0, skipped: 0, extras: 0, failures: [], proven: [] });
+    Object.assign(this.#result, { passed: 0, skipped: 0, failures: [], proven: [] });
+    this.#skippedExtras = 0;
     const result = this.#result;
     for (const error of unhandledErrors) this.#addFailure('unhandled error', error);
     for (const testModule of testModules) {
@@ -61,7 +62,8 @@ export default class SummaryReporter {
         const outcome = test.result();
         const { state } = outcome;
         if (state === 'skipped' && outcome.note !== undefined) this.#skipReasons.add(outcome.note);
-        if (state === 'skipped' && outcome.note?.startsWith('an extra of ')) result.extras += 1;
+        if (state === 'skipped' && outcome.note?.startsWith('an extra of '))
+          this.#skippedExtras += 1;
         if (state === 'failed') this.#addFailure(`${file} > ${test.fullName}`, outcome.errors[0]);
         else result[state === 'passed' ? state : 'skipped'] += 1;
         if (state === 'passed' && testModule.project.name === 'smoke')
