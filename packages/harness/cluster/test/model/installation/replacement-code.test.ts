@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { watchProgram } from '../../../src/client/dev/watch.js';
 import { readCode } from '../../../src/model/installation/code-files.js';
-import { installReplacement } from '../../../src/daemon/dev/install-replacements.js';
+import {
+  installReplacement,
+  installReplacements,
+} from '../../../src/daemon/dev/install-replacements.js';
 import { packReplacement } from '../../../src/model/installation/replacement-code.js';
-import type { DiscoveryHandle } from '../../../src/model/runtime/runtime.js';
+import type { DiscoveryHandle, NodeHandle } from '../../../src/model/runtime/runtime.js';
 import { findOtherDiscovery } from '../../../src/model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import { resolveReplacements } from '../../../src/model/plan/replacements.js';
@@ -85,6 +88,24 @@ it('keeps the previous copy if the program is gone, and fails without one', () =
 
   expect(readCode(dir, 'own/discovery-service')).toContain('service.mjs');
   expect(() => install(join(dir, 'other'))).toThrow('not found');
+});
+
+it('gives no new copy to what already runs, because it would not run that copy', async () => {
+  const dir = createDir();
+  const path = join(dir, 'program.mjs');
+  writeFileSync(path, '');
+  const plan = { replace: { proxy: path, 'discovery-service': path } } as ClusterPlan;
+  const nodes = ['running', 'paused', 'stopped'].map((state) => {
+    const inspect = () => Promise.resolve({ state });
+    return { plan: { role: 'worker' }, devDir: join(dir, state), inspect } as NodeHandle;
+  });
+  const discovery = { devDir: dir, needsStart: () => Promise.resolve(false) } as DiscoveryHandle;
+
+  await installReplacements(plan, nodes, discovery);
+
+  const hasCopy = nodes.map(({ devDir }) => readCode(devDir, 'own/proxy') !== undefined);
+  expect(hasCopy).toEqual([false, false, true]);
+  expect(readCode(dir, 'own/discovery-service')).toBeUndefined();
 });
 
 it('makes paths absolute, and treats a replaced store as a real etcd', () => {
