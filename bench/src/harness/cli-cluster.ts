@@ -10,10 +10,19 @@ import { environment } from './bench-cluster.js';
 import { trackChild } from './child-processes.js';
 
 export class CliCluster implements Disposable {
+  readonly home = realpathSync(mkdtempSync(join(tmpdir(), 'corral-bench-')));
   readonly #program: string;
   readonly #name = `bench-${process.pid}`;
-  readonly #home = realpathSync(mkdtempSync(join(tmpdir(), 'corral-bench-')));
-  readonly #options = { cwd: this.#home, env: { ...environment, CORRAL_HOME: this.#home } };
+  readonly #options = {
+    cwd: this.home,
+    env: {
+      ...environment,
+      CORRAL_HOME: this.home,
+      CORRAL_NAME: this.#name,
+      // A project name of its own keeps `docker compose down` away from the user's volumes.
+      COMPOSE_PROJECT_NAME: `corral-${this.#name}`,
+    },
+  };
 
   constructor(tree: string) {
     this.#program = join(tree, 'node_modules/.bin/corral');
@@ -24,16 +33,27 @@ export class CliCluster implements Disposable {
   /** Returns the command's duration in seconds. Rejects with its error output if it fails. */
   async time(command: string, ...flags: readonly string[]): Promise<number> {
     const startedAt = performance.now();
-    await this.#run(command, flags);
+    await this.corral(command, ...flags);
     return (performance.now() - startedAt) / 1000;
   }
 
   async up(...flags: readonly string[]): Promise<ClusterStatus> {
-    return JSON.parse(await this.#run('up', [...flags, '-o', 'json'])) as ClusterStatus;
+    return JSON.parse(await this.corral('up', ...flags, '-o', 'json')) as ClusterStatus;
   }
 
   async status(): Promise<ClusterStatus> {
-    return JSON.parse(await this.#run('status', ['-o', 'json'])) as ClusterStatus;
+    return JSON.parse(await this.corral('status', '-o', 'json')) as ClusterStatus;
+  }
+
+  corral(...args: readonly string[]): Promise<string> {
+    return this.run(this.#program, ...args);
+  }
+
+  /** Runs any program in the cluster's home and environment, and returns its output. */
+  async run(program: string, ...args: readonly string[]): Promise<string> {
+    const result = promisify(execFile)(program, args, { ...this.#options, maxBuffer: Infinity });
+    trackChild(result.child);
+    return (await result).stdout;
   }
 
   /** Returns the processes from which all other processes of `nodes` descend. */
@@ -45,7 +65,7 @@ export class CliCluster implements Disposable {
       return pids.filter((pid) => pid > 0);
     }
     return listProcessesWithVariable('CORRAL_NODE')
-      .filter(({ value }) => value.startsWith(`${this.#home}/`))
+      .filter(({ value }) => value.startsWith(`${this.home}/`))
       .filter(({ value }) => nodes.some(({ name }) => value.split('#')[1] === name))
       .map(({ pid }) => pid);
   }
@@ -55,16 +75,10 @@ export class CliCluster implements Disposable {
     this.#remove();
   }
 
-  async #run(command: string, flags: readonly string[]): Promise<string> {
-    const options = { ...this.#options, maxBuffer: Infinity };
-    const result = promisify(execFile)(this.#program, [command, this.#name, ...flags], options);
-    trackChild(result.child);
-    return (await result).stdout;
-  }
-
   readonly #remove = (): void => {
-    const { status, stderr } = spawnSync(this.#program, ['down', this.#name], this.#options);
-    if (status === 0) rmSync(this.#home, { recursive: true, force: true });
-    else process.stderr.write(`cannot remove the cluster in ${this.#home}: ${String(stderr)}\n`);
+    const args = ['down', this.#name, '--if-exists'];
+    const { status, stderr } = spawnSync(this.#program, args, this.#options);
+    if (status === 0) rmSync(this.home, { recursive: true, force: true });
+    else process.stderr.write(`cannot remove the cluster in ${this.home}: ${String(stderr)}\n`);
   };
 }
