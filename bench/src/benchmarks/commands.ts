@@ -19,6 +19,7 @@ const keysPerTransaction = 128;
 /** On `PATH`, Corral's own etcdctl may come first. */
 const realEtcdctl = '/usr/bin/etcdctl';
 const natsDir = join(import.meta.dirname, '../../../examples/nats');
+const preparedTrees = new Set<string>();
 
 export async function timeCluster(
   tree: string,
@@ -79,9 +80,12 @@ export async function timeComposeProject(
   const services = Array.from({ length: size }, (_, i) => [`nats-${i + 1}`, service] as const);
   if (file !== example)
     writeFileSync(file, JSON.stringify({ services: Object.fromEntries(services) }));
-  // This boot builds the images and stores their layers.
-  await cluster.up('--compose', example);
-  await cluster.corral('down');
+  if (!preparedTrees.has(tree)) {
+    // This boot builds the images and stores their layers.
+    await cluster.up('--compose', example);
+    await cluster.corral('down');
+    preparedTrees.add(tree);
+  }
   const commands = [
     ['up', 'up --wait'],
     ['status', 'ps'],
@@ -132,6 +136,15 @@ async function timeLargeLogs(round: Round): Promise<void> {
     '--export logs',
   ])
     await compare(round, `logs ${flags}`, { input: '100 MB' });
+  const containers = nodes.flatMap(({ container }) => container ?? []);
+  const read = (container: string) =>
+    cluster.run('docker', 'exec', container, 'journalctl', '-u', 'noise');
+  if (containers.length > 0)
+    await round.measure(
+      '`logs --unit noise`, 100 MB',
+      () => Promise.all(containers.map(read)),
+      'peer',
+    );
 }
 
 async function timeKeys(round: Round): Promise<void> {
