@@ -1,7 +1,6 @@
 // Runs a server process: reads the command line and the environment, starts a member or a proxy,
 // and shuts it down gracefully on a signal.
 import { resolve } from 'node:path';
-import { systemClock } from '@corral/kit';
 import { initServerProcess, configOrExit } from '@corral/server-kit';
 import type { ConfigFile, ProgramSpec } from '@corral/server-kit';
 import { readConfig } from './config/config.js';
@@ -9,6 +8,7 @@ import { isEtcdData } from './etcd-data/detect.js';
 import { tuneHeapGrowth } from './heap-growth.js';
 import { stopGraceMs } from './member-lifecycle.js';
 import { startMember } from './server.js';
+import { shareWakeups } from './shared-wakeups.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { MemberDirs } from './disk/data-dir.js';
 
@@ -20,15 +20,17 @@ export async function runServer(program: ProgramSpec, file?: ConfigFile): Promis
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
   const { server, context } = initServerProcess(config);
   const graceMs = stopGraceMs(config.failover, config.electionMs);
+  const clock = shareWakeups(context.clock, config.heartbeatMs);
   const options: StartOptions = {
     ...context,
+    clock,
     config,
     pid: process.pid,
     commandLine: process.argv.slice(1),
     onRunning: (stop) => server.runs(() => stop({ graceMs })),
     // Change V8's flags only after all modules have loaded. V8 rejects cached code if the flags
     // differ, and would have to recompile it.
-    onLoaded: () => tuneHeapGrowth(systemClock),
+    onLoaded: () => tuneHeapGrowth(clock),
     onFatal: (error) => server.fail(error),
     onRemoved: (dirs) =>
       server.exitLater({
