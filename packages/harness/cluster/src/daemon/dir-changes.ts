@@ -10,6 +10,12 @@ export class DirChanges {
    * event, so further writes cost nothing.
    */
   readonly #watchers = new Map<string, FSWatcher>();
+  readonly #onChange: (() => void) | undefined;
+
+  /** `onChange` is called when a directory changes after a `take`, unless that directory cannot be watched. */
+  constructor(onChange?: () => void) {
+    this.#onChange = onChange;
+  }
 
   /**
    * Whether a file in `dir` may have changed since the last call. Always true if `dir` cannot be watched,
@@ -31,10 +37,12 @@ export class DirChanges {
   markChanged(dir: string): void {
     this.#watchers.get(dir)?.close();
     this.#watchers.delete(dir);
+    this.#onChange?.();
   }
 
   close(): void {
-    for (const dir of this.#watchers.keys()) this.markChanged(dir);
+    for (const watcher of this.#watchers.values()) watcher.close();
+    this.#watchers.clear();
   }
 }
 

@@ -57,10 +57,11 @@ export class LogLimiter {
   readonly #options: LogLimiterOptions;
   readonly #limits: LogLimits;
   readonly #nextRemovalAt = new Map<string, number>();
-  readonly #changes = new DirChanges();
+  readonly #changes = new DirChanges(() => this.#schedule());
   /** For each directory, the state of its logs when their write times were last recorded. */
   readonly #recordedLogs = new Map<string, ReadonlyMap<string, LogSize>>();
-  #timer: Timer;
+  /** Undefined while nothing changes, so that an idle cluster costs no checks. */
+  #timer: Timer | undefined;
   #hasRotated = false;
   /** The files and directories that failed in the last check. An error is logged only the first time. */
   #failedPaths = new Set<string>();
@@ -72,7 +73,7 @@ export class LogLimiter {
     // Logs from an earlier release have no write times. Without this, their old lines would count as new.
     for (const dir of tryOrUndefined(() => options.state.listNodeLogDirs()) ?? [])
       tryOrUndefined(() => listLogs(dir).forEach(({ path }) => recordUnknownWriteTime(path)));
-    this.#timer = this.#schedule();
+    this.#schedule();
   }
 
   /**
@@ -80,16 +81,31 @@ export class LogLimiter {
    * cluster.
    */
   close(): void {
-    this.#timer.cancel();
-    this.#changes.close();
     this.#check(() => true);
+    this.#changes.close();
+    this.#timer?.cancel();
   }
 
-  #schedule(): Timer {
-    return this.#options.clock.setTimer(this.#hasRotated ? busyIntervalMs : idleIntervalMs, () => {
-      this.#check((dir) => this.#changes.take(dir) || this.#previouslyFailedPaths.size > 0);
-      this.#timer = this.#schedule();
-    });
+  #schedule(): void {
+    const intervalMs = this.#hasRotated ? busyIntervalMs : idleIntervalMs;
+    this.#timer ??= this.#options.clock.setTimer(intervalMs, () => this.#checkChanged());
+  }
+
+  /** Checks again after any change, because a directory that cannot be watched always counts as changed. */
+  #checkChanged(): void {
+    const { state } = this.#options;
+    let changeCount = 0;
+    const take = (dir: string): boolean => {
+      const hasChanged = this.#changes.take(dir) || this.#previouslyFailedPaths.size > 0;
+      if (hasChanged) changeCount += 1;
+      return hasChanged;
+    };
+    // These directories change when the daemon logs, and when a node is added.
+    take(state.dir);
+    take(join(state.dir, 'nodes'));
+    this.#check(take);
+    this.#timer = undefined;
+    if (changeCount > 0 || this.#failedPaths.size > 0) this.#schedule();
   }
 
   #check(needsCheck: (dir: string) => boolean): void {

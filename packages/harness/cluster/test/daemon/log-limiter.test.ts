@@ -10,7 +10,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { formatDropNotice, toLogFiles } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
@@ -34,6 +34,7 @@ function startLimiter(overrides: Partial<typeof limits> = {}) {
     dir,
     logger,
     limiter,
+    clock,
     logPath: (unit: string) => join(dir, `${unit}.service.log`),
     check: async () => {
       // The event loop polls for file events between two immediates.
@@ -166,3 +167,21 @@ it('warns once about a log that cannot be rotated, limits the others, and retrie
   expect(countLines()).toEqual([50, 50]);
   expect(logger.lines).toMatchObject([{ level: 'warn', fields: { path: logPath('a') } }]);
 });
+
+it.runIf(process.platform === 'linux')(
+  'sets no timer until a node or the daemon writes a log',
+  async () => {
+    const { state, clock, logPath, check } = startLimiter();
+    const addedLog = join(state.nodeLogs('n2'), 'a.service.log');
+    for (const path of [logPath('a'), state.daemonLog, addedLog]) {
+      for (let i = 0; i < 4; i += 1) await check();
+      expect(clock.pendingTimers, path).toBe(0);
+
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, toText(numberLines(0, 200)));
+      await check();
+
+      expect(statSync(path).size, path).toBeLessThan(limits.logBytes);
+    }
+  },
+);
