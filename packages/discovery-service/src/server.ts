@@ -41,7 +41,9 @@ export async function startDiscoveryService(
   options: DiscoveryServiceOptions,
 ): Promise<RunningDiscoveryService> {
   const { listen, clock, logger, tokens, tls, ca } = options;
-  const embedded = options.etcd === undefined ? await startEmbeddedStore(options) : undefined;
+  // The service is idle after a boot, and each tick wakes its process.
+  const embedded =
+    options.etcd === undefined ? await startEmbeddedStore({ ...options, tickMs: 500 }) : undefined;
   const store = new BackingStore({ url: embedded?.clientUrl ?? options.etcd ?? '', clock, ca });
   const scheme = tls === undefined ? 'http' : 'https';
   let url = `${scheme}://${bracketHost(listen.host)}:${listen.port}`;

@@ -3,6 +3,7 @@ import type { Clock, Logger, Prng } from '@corral/kit';
 import { readConfig } from './config/config.js';
 import { ServerError } from './member-listeners.js';
 import { startMember } from './server.js';
+import { shareWakeups } from './shared-wakeups.js';
 
 type EmbeddedStore = {
   readonly clientUrl: string;
@@ -18,8 +19,11 @@ export async function startEmbeddedStore(options: {
   readonly pid: number;
   /** Also serve the v3 API. Defaults to false. */
   readonly enableV3?: boolean;
+  /** The only member sends no heartbeats, so longer ticks just make TTLs less precise. Defaults to 100. */
+  readonly tickMs?: number;
   readonly onFatal: (error: unknown) => void;
 }): Promise<EmbeddedStore> {
+  const { tickMs = 100 } = options;
   const peerUrl = 'http://127.0.0.1:2380';
   const args = [
     ['--name', 'embedded'],
@@ -29,6 +33,8 @@ export async function startEmbeddedStore(options: {
     ['--listen-peer-urls', 'http://127.0.0.1:0'],
     ['--initial-advertise-peer-urls', peerUrl],
     ['--initial-cluster', `embedded=${peerUrl}`],
+    ['--heartbeat-interval', `${tickMs}`],
+    ['--election-timeout', `${10 * tickMs}`],
     // In this mode, in-flight requests get their responses before the store stops.
     ['--failover', 'quick'],
     options.enableV3 === true ? ['--enable-v3'] : [],
@@ -37,6 +43,7 @@ export async function startEmbeddedStore(options: {
   if (parsed.kind === 'exit') throw new ServerError('E_LISTEN', parsed.stderr);
   const started = await startMember({
     ...options,
+    clock: shareWakeups(options.clock, tickMs),
     config: parsed.config,
     setLogLevel: () => undefined,
     dialMap: (host) => host,
