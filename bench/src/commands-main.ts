@@ -2,12 +2,14 @@
 //
 //   npx nx run bench:commands -- [SCENARIO...] [--rounds 3] [--against DIRECTORY]
 //
-// A scenario is process-N or docker-N for N nodes, or compose-N for N services. `--against` names another built
-// clone, which takes turns with this one. Requires Docker, Compose, the node image and etcd's etcdctl.
+// A scenario is process-N or docker-N for N nodes, or compose-N for N services. The scenarios `suite` and
+// `idle` only run if they are named. `--against` names another built clone, which takes turns with this one.
+// Requires Docker, Compose, the node image and etcd's etcdctl.
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { timeCluster, timeComposeProject } from './benchmarks/commands.js';
 import type { Measure } from './benchmarks/commands.js';
+import { measureIdleCluster, timeSuite } from './benchmarks/suite.js';
 import { formatNumber, median } from './harness/statistics.js';
 
 const { values, positionals } = parseArgs({
@@ -32,12 +34,17 @@ const columns = new Set<string>();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
 
 for (const scenario of scenarios) {
-  const [, kind, size] = /^(process|docker|compose)-(\d+)$/.exec(scenario) ?? [];
-  if (kind === undefined) throw new Error(`${scenario} is not process-N, docker-N or compose-N`);
+  const [kind = '', size] = scenario.split('-');
+  if (!/^((process|docker|compose)-\d+|suite|idle)$/.test(scenario))
+    throw new Error(`${scenario} is not process-N, docker-N, compose-N, suite or idle`);
   for (let round = 0; round < Number(values.rounds); round += 1) {
     for (const tree of round % 2 === 0 ? trees : trees.toReversed()) {
-      const measure = createMeasure(tree === trees[0] ? scenario : `${scenario}, other clone`);
-      if (kind === 'compose') await timeComposeProject(tree, Number(size), measure);
+      const column = tree === trees[0] ? scenario : `${scenario}, other clone`;
+      const measure = createMeasure(column);
+      if (kind === 'suite') await timeSuite(tree, measure);
+      else if (kind === 'idle')
+        record('Processor time of an idle minute', column, await measureIdleCluster(tree));
+      else if (kind === 'compose') await timeComposeProject(tree, Number(size), measure);
       else await timeCluster(tree, kind, Number(size), measure);
     }
   }
@@ -48,17 +55,25 @@ for (const [row, cells] of table)
   printRow([row, ...columns.values().map((column) => formatCell(cells.get(column)))]);
 
 function createMeasure(column: string): Measure {
-  columns.add(column);
-  return async (row, work, side = 'corral') => {
+  return async (row, work, side) => {
     const startedAt = performance.now();
     await work();
-    const seconds = (performance.now() - startedAt) / 1000;
-    table
-      .getOrInsert(row, new Map())
-      .getOrInsert(column, { corral: [], peer: [] })
-      [side].push(seconds);
-    console.error(`${column}: ${row}: ${side} ${formatNumber(seconds)} s`);
+    record(row, column, (performance.now() - startedAt) / 1000, side);
   };
+}
+
+function record(
+  row: string,
+  column: string,
+  seconds: number,
+  side: keyof Samples = 'corral',
+): void {
+  columns.add(column);
+  table
+    .getOrInsert(row, new Map())
+    .getOrInsert(column, { corral: [], peer: [] })
+    [side].push(seconds);
+  console.error(`${column}: ${row}: ${side} ${formatNumber(seconds)} s`);
 }
 
 function formatCell(samples: Samples | undefined): string {
