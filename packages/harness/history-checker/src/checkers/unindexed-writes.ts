@@ -55,7 +55,9 @@ export function groupEquivalentWrites(
   const unknownWrites = unindexedWrites.filter((step) => step.end === Infinity);
   if (unknownWrites.length === 0) return [];
   const referencedValues = new Set<string | undefined>();
-  for (const step of [...steps, ...unknownWrites])
+  // An unknown-outcome write that was matched to a version is in neither list, but may compare against a value.
+  const writers = versions.flatMap(({ writer }) => writer ?? []);
+  for (const step of [...steps, ...unknownWrites, ...writers])
     referencedValues.add(step.expectedValue).add(step.failedCompare?.value);
   for (const version of versions)
     if (version.writer === undefined) referencedValues.add(version.value);

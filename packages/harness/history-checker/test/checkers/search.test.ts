@@ -29,6 +29,7 @@ describe('like brute force, the search', () => {
     '0-1 put a@2/2, 2- delete, 3-4 put b@4/4',
     '0-1 put a@2/2, 2- delete, 3-4 put b@4, 5-6 put c@5/4',
     '0-1 set a@2, 2-3 update b@3',
+    '0- set c, 1- update a if=b, 2- set b, 2-5 put a@5/3 was=a@4',
     '0-1 set index=2',
     '0-1 update b if=a, 0-1 update b if=b, 0-1 update a if=c, 0-1 update b if=b, 0-1 update a if=a, 0-1 set c, 0-1 update b if=b',
     '0-1 set a@2, 1-2 get error=not-found',
