@@ -1,6 +1,6 @@
 // Tests what `start`, `up` and `down` do with containers that were removed, paused or stopped behind Corral's back.
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -49,7 +49,10 @@ describe.runIf(await hasDocker())('a container cluster', () => {
     expect(await run('corral start', 1)).toContain('w1 is damaged');
   });
 
-  it('measures, keeps and resumes the volumes and services of a Compose project', async () => {
+  it('measures, keeps and resumes the volumes and services of a Compose project', async ({
+    skip,
+  }) => {
+    skip(!existsSync('/bin/busybox'), 'this test builds its image from busybox-static');
     const { home, run } = createHome();
     const image = `corral-test/removed-containers:${process.pid}`;
     await run(`tar -c -C /bin busybox | docker import - ${image}`);
