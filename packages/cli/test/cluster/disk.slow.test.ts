@@ -43,6 +43,10 @@ describe.runIf(canMount)('a cluster whose disk', () => {
     const put = () => post('kv/put', { key: btoa('k'), value: btoa('v'.repeat(900_000)) });
     /** Includes the revision and the Raft index. */
     const position = () => post('maintenance/status', {});
+    // A member that is still setting space aside gives it back when the disk fills, and could then recover.
+    const findSetAside = async () =>
+      (await shell('find clusters/*/nodes -name reserve -o -name next.tmp -size 8192k')).stdout;
+    await expect.poll(async () => (await findSetAside()).trim().split('\n')).toHaveLength(2);
 
     await fill();
     await expect.poll(put).toContain('the disk of this member is full');
