@@ -69,9 +69,15 @@ it('delivers every event across reconnections while the leader is killed and hea
     body: 'value=1',
   });
   expect(put.status).toBe(201);
-  const [initialElection] = await eventsUntil('election', 0);
-  const leader = (await getStatus()).status.leader!;
-  expect(initialElection).toMatchObject({ kind: 'election', leader, before: null });
+  let [initialElection] = await eventsUntil('election', 0);
+  expect(initialElection).toMatchObject({ kind: 'election', before: null });
+  const { status } = await getStatus();
+  const leader = status.leader!;
+  // Two members can campaign at once in a boot, which then has a second election.
+  const { term } = status.nodes.find(({ name }) => name === leader)!.raft!;
+  while (initialElection?.kind === 'election' && initialElection.term < term)
+    initialElection = (await eventsUntil('election', initialElection.id)).at(-1);
+  expect(initialElection).toMatchObject({ kind: 'election', leader, term });
 
   const spec = { kind: 'kill', node: leader } as const;
   expect(await post('faults', { spec: { kind: 'kill', node: 'leader' } })).toMatchObject({
