@@ -45,21 +45,29 @@ async function post(path: string, payload: unknown): Promise<unknown> {
   return JSON.parse(response.body);
 }
 
-/** Disconnects after the first event of the given `kind`, which is included in the result. */
-async function eventsUntil(
-  kind: ClusterEvent['kind'],
-  after: number,
-): Promise<readonly ClusterEvent[]> {
-  const events: ClusterEvent[] = [];
-  for await (const { id, data } of readEvents(`${url}api/v1/events?after=${after}`)) {
-    const update = data as ClusterUpdate;
-    if (update.kind !== 'event') continue;
-    expect(id).toBe(String(update.event.id));
-    events.push(update.event);
-    if (update.event.kind === kind) break;
+/** Reads the event stream as a client does that keeps losing its connection. */
+class EventReader {
+  readonly events: ClusterEvent[] = [];
+  lastEventId = 0;
+
+  /** Returns the first matching event. If it has not arrived yet, resumes the stream until it does. */
+  async find(matches: (event: ClusterEvent) => boolean): Promise<ClusterEvent | undefined> {
+    if (this.events.some(matches)) return this.events.find(matches);
+    for await (const { id, data } of readEvents(`${url}api/v1/events?after=${this.lastEventId}`)) {
+      const update = data as ClusterUpdate | null;
+      if (update?.kind !== 'event') continue;
+      // A replay is sorted by time, so a client may have to resume from an earlier ID.
+      expect(id).toBe(String(update.resume ?? update.event.id));
+      this.lastEventId = Number(id);
+      this.events.push(update.event);
+      if (matches(update.event)) return update.event;
+    }
+    return undefined;
   }
-  return events;
 }
+
+const isElectionFrom = (term: number) => (event: ClusterEvent) =>
+  event.kind === 'election' && event.term >= term;
 
 it('delivers every event across reconnections while the leader is killed and healed', async () => {
   const formHeaders = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -69,15 +77,13 @@ it('delivers every event across reconnections while the leader is killed and hea
     body: 'value=1',
   });
   expect(put.status).toBe(201);
-  let [initialElection] = await eventsUntil('election', 0);
-  expect(initialElection).toMatchObject({ kind: 'election', before: null });
+  const reader = new EventReader();
+  expect(await reader.find(isElectionFrom(0))).toMatchObject({ before: null });
   const { status } = await getStatus();
   const leader = status.leader!;
   // Two members can campaign at once in a boot, which then has a second election.
   const { term } = status.nodes.find(({ name }) => name === leader)!.raft!;
-  while (initialElection?.kind === 'election' && initialElection.term < term)
-    initialElection = (await eventsUntil('election', initialElection.id)).at(-1);
-  expect(initialElection).toMatchObject({ kind: 'election', leader, term });
+  expect(await reader.find(isElectionFrom(term))).toMatchObject({ leader, term });
 
   const spec = { kind: 'kill', node: leader } as const;
   expect(await post('faults', { spec: { kind: 'kill', node: 'leader' } })).toMatchObject({
@@ -85,19 +91,18 @@ it('delivers every event across reconnections while the leader is killed and hea
     spec,
     until: null,
   });
-  const untilFault = await eventsUntil('fault', initialElection!.id);
-  const untilElection = await eventsUntil('election', untilFault.at(-1)!.id);
-
-  expect(untilFault.at(-1)).toMatchObject({ kind: 'fault', fault: 1, spec });
-  expect(untilElection.at(-1)).toMatchObject({ kind: 'election', before: leader });
+  expect(await reader.find(({ kind }) => kind === 'fault')).toMatchObject({ fault: 1, spec });
+  expect(await reader.find(isElectionFrom(term + 1))).toMatchObject({ before: leader });
 
   const healed = (await post('heal', {})) as StatusResponse;
   expect(healed.faults).toEqual([]);
   const isHealthy = async () => ((await getStatus()).status.state === 'healthy' ? true : undefined);
   await poll(isHealthy, { clock: systemClock, what: 'a healthy cluster', timeoutMs: 20_000 });
-  const replayed = await eventsUntil('healed', initialElection!.id);
-  const receivedIds = [...untilFault, ...untilElection].map(({ id }) => id);
-  expect(replayed.map(({ id }) => id).slice(0, receivedIds.length)).toEqual(receivedIds);
+  const replay = new EventReader();
+  await replay.find(({ kind }) => kind === 'healed');
+  const listIds = ({ events }: EventReader) =>
+    new Set(events.map(({ id }) => id).filter((id) => id <= reader.lastEventId));
+  expect(listIds(reader)).toEqual(listIds(replay));
 
   const read = await rawFetch(`${url}api/v1/keys/kept`);
   expect(JSON.parse(read.body)).toMatchObject({ node: { value: '1' } });
