@@ -258,21 +258,35 @@ export class Controller implements ControllerParts {
     }
   }
 
-  /**
-   * Stops the workers, then etcd's clients on the members, then the followers, then the leader. Units send
-   * final requests while they stop, to etcd or to other services on the members.
-   */
+  /** The services of a Compose project do not depend on the other nodes, so both stop at the same time. */
   async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.nodes.status({ units: false });
     const [workers = [], ...memberGroups] = groupLeaderLast(nodes, leader).map((group) =>
       group.map(({ name }) => this.nodes.getHandle(name)),
     );
-    await stopDependentsFirst(workers, (handle) => this.lifecycle.stop(handle, warn));
+    const services = workers.filter(({ plan }) => plan.compose !== undefined);
+    const otherWorkers = workers.filter((handle) => !services.includes(handle));
+    await Promise.all([
+      stopDependentsFirst(services, (handle) => this.lifecycle.stop(handle, warn)),
+      this.#stopLeaderLast(otherWorkers, memberGroups, warn),
+    ]);
+  }
+
+  /**
+   * Stops the workers, then etcd's clients on the members, then the followers, then the leader. Units send
+   * final requests while they stop, to etcd or to other services on the members.
+   */
+  async #stopLeaderLast(
+    workers: readonly NodeHandle[],
+    memberGroups: readonly (readonly NodeHandle[])[],
+    warn: Warn,
+  ): Promise<void> {
+    const stop = (handle: NodeHandle): Promise<void> => this.lifecycle.stop(handle, warn);
+    await Promise.all(workers.map(stop));
     await Promise.all(
       memberGroups.flat().map((handle) => this.lifecycle.stopStoreClients(handle, warn)),
     );
-    for (const group of memberGroups)
-      await Promise.all(group.map((handle) => this.lifecycle.stop(handle, warn)));
+    for (const group of memberGroups) await Promise.all(group.map(stop));
   }
 
   /** Kills all nodes. This also cuts short a graceful shutdown in progress. */

@@ -16,7 +16,7 @@ export function sortByDependencies<T extends Node>(nodes: readonly T[]): readonl
   return [...sorted];
 }
 
-/** Stops each node as soon as those that depend on it have stopped. Nodes without a container depend on nothing. */
+/** Stops each node as soon as those that depend on it have stopped. */
 export async function stopDependentsFirst<T extends Node>(
   nodes: readonly T[],
   stop: (node: T) => Promise<void>,

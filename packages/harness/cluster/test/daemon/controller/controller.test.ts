@@ -7,19 +7,22 @@ import { Controller } from '../../../src/daemon/controller/controller.js';
 import { addNode, removeNode } from '../../../src/daemon/controller/scaling.js';
 import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import type { ClusterPlan, RealEtcd } from '../../../src/model/plan/cluster-plan.js';
+import type { ComposeContainer } from '../../../src/model/plan/compose-plan.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
+import type { MemoryNode } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
 function createFixture(
   clock: Clock = systemClock,
   etcd?: RealEtcd,
+  workers = 1,
 ): {
   readonly runtime: MemoryRuntime;
   readonly controller: Controller;
   readonly plans: ClusterPlan[];
 } {
-  const plan = testPlan({ name: 'm', central: 3, workers: 1 }, { etcd });
+  const plan = testPlan({ name: 'm', central: 3, workers }, { etcd });
   const runtime = new MemoryRuntime();
   const plans: ClusterPlan[] = [];
   const controller = new Controller({
@@ -240,6 +243,28 @@ describe('Controller', () => {
     expect(statesWhileStopping).toEqual(['running', 'running', 'running', 'running']);
     expect(messages).toEqual([expect.stringMatching(/^db\.service on w1 .*was killed/)]);
     expect(new Set(states())).toEqual(new Set(['killed']));
+  });
+
+  it('stops the members while a Compose service is still stopping, but not its dependency', async () => {
+    const { controller, runtime } = createFixture(systemClock, undefined, 2);
+    for (const node of runtime.nodes.values()) await node.start();
+    const [db, app] = [runtime.nodes.get('w1')!, runtime.nodes.get('w2')!];
+    const asService = (node: MemoryNode, service: string, uses: readonly string[]): void => {
+      const dependsOn = uses.map((other) => ({ service: other }));
+      node.plan = { ...node.plan, compose: { service, dependsOn } as unknown as ComposeContainer };
+    };
+    asService(db, 'db', []);
+    asService(app, 'app', ['db']);
+    app.slowUnits = ['app.service'];
+
+    const shutdown = controller.shutdown({ orderly: true, remove: false });
+    await expect
+      .poll(() => [...runtime.nodes.values()].map(({ state }) => state))
+      .toEqual(['stopped', 'stopped', 'stopped', 'running', 'running']);
+    app.finishStop(cleanStop);
+    await shutdown;
+
+    expect(runtime.closed).toBe(true);
   });
 
   it("stops no member before etcd's clients have stopped on all members", async () => {
