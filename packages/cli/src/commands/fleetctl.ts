@@ -15,8 +15,12 @@ import { UsageError, errorExitCode, reportError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode } from '../options/options.js';
 import { openCluster } from '../options/select-cluster.js';
-import { centralUrls, explainQuorumLoss, requireRunning } from './etcdctl/etcdctl.js';
-import { loadStatusView } from '../status-view/report.js';
+import {
+  centralUrls,
+  explainQuorumLoss,
+  loadMemberView,
+  requireRunning,
+} from './etcdctl/etcdctl.js';
 
 /** fleetctl flags that would select a different fleet. */
 const connectionFlags = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
@@ -38,7 +42,7 @@ export async function runFleetctl(
     return 0;
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
-  const view = await loadStatusView(cluster, await cluster.status({ units: false }));
+  const view = await loadMemberView(cluster);
   requireRunning(view.status);
   await requireFleet(cluster, view.status);
   const { stdout, stderr, stdin } = context.ends;

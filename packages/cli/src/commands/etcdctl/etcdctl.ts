@@ -58,7 +58,7 @@ export async function runEtcdctl(
     return runOnHost(['etcdctl', ...args], context.ends, baseEnvironment);
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
-  const view = await loadStatusView(cluster);
+  const view = await loadMemberView(cluster);
   requireRunning(view.status);
   // Check that the cluster serves v3 before running etcdctl, whose own error would not say how to enable
   // v3.
@@ -97,6 +97,11 @@ async function findAuthWarnings(
 
 function etcdctlCommand({ name }: Cluster): string {
   return `corral etcdctl${nameFlag(name)}`;
+}
+
+/** Choosing endpoints needs only the members' states. A full status would also query every worker. */
+export async function loadMemberView(cluster: Cluster): Promise<StatusView> {
+  return loadStatusView(cluster, await cluster.status({ units: false }));
 }
 
 /** Throws ClusterError E_FAILED if the cluster is stopped. */
@@ -204,7 +209,7 @@ async function printEnv(
   const [target] = rest;
   const node =
     target === undefined ? await findSoleDockerNode(cluster) : await cluster.resolve(target);
-  const members = centralNodes(await loadStatusView(cluster));
+  const members = centralNodes(await loadMemberView(cluster));
   const nodes = [...(node === undefined ? [] : [node]), ...members];
   const [url] = nodes.flatMap(firstClientUrl);
   if (url === undefined) throw stoppedError(cluster.name);
