@@ -1,9 +1,7 @@
 // Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Does no I/O.
-import { blockedLinks, takesDown } from '@corral/check/faults';
-import { eventEndTime } from '../../model/events/event-times.js';
-import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';
+import type { ElectionStep, ClusterEventData } from '../../model/events/events.js';
 
-type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
+export type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
   readonly at: number;
 };
 
@@ -144,55 +142,4 @@ function findLeaderLoss(
 
 function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
   return { at, node, did, ...(about === undefined ? {} : { about }) };
-}
-
-/**
- * Returns the time at which writes stopped before an election: when a fault disabled the previous
- * leader, or else when that leader lost its majority. Returns undefined if neither is known.
- */
-export function findOutageStart(
-  { before: previousLeader, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
-  events: readonly ClusterEvent[],
-  central: readonly string[],
-): number | undefined {
-  const losses = steps.filter(({ did }) => did === 'lost-leader');
-  const decisiveLoss = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
-  const noticedAt = (decisiveLoss ?? steps.find(({ did }) => did !== 'won'))?.at;
-  const lastWinAt = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
-  // Use each event's completion time, because a leader that is being stopped keeps serving until it
-  // hands over.
-  const earlierEvents = events.filter((event) => {
-    const time = eventEndTime(event);
-    return time > lastWinAt && time <= (noticedAt ?? at);
-  });
-  const healedIds = earlierEvents.flatMap((event) =>
-    event.kind === 'healed' &&
-    (event.isPartial !== true || takesDown(event.spec, previousLeader ?? ''))
-      ? [event.fault]
-      : [],
-  );
-  const fault = earlierEvents.find(
-    (event) =>
-      event.kind === 'fault' &&
-      previousLeader !== null &&
-      blocksQuorum(event, previousLeader, central) &&
-      !healedIds.some((id) => id === event.fault),
-  );
-  return fault === undefined ? noticedAt : eventEndTime(fault);
-}
-
-function blocksQuorum(
-  { spec }: Extract<ClusterEvent, { readonly kind: 'fault' }>,
-  leader: string,
-  central: readonly string[],
-): boolean {
-  if ('node' in spec) return takesDown(spec, leader);
-  if (spec.kind === 'no-leader') return true;
-  const blocked = blockedLinks(spec);
-  const unreachable = central.filter(
-    (name) =>
-      name !== leader &&
-      blocked.some(({ from, to }) => [from, to].sort().join() === [name, leader].sort().join()),
-  );
-  return central.length - unreachable.length <= central.length / 2;
 }

@@ -1,11 +1,6 @@
-// Tests how elections and outages are reconstructed from the members' logs.
+// Tests how elections are reconstructed from the members' logs.
 import { describe, expect, it } from 'vitest';
-import {
-  findElections,
-  findOutageStart,
-  parseElectionLog,
-} from '../../../src/daemon/monitor/elections.js';
-import type { ClusterEvent } from '../../../src/model/events/events.js';
+import { findElections, parseElectionLog } from '../../../src/daemon/monitor/elections.js';
 
 const timestamp = (ms: number): number => Date.parse('2026-01-01T00:00:00Z') + ms;
 const namesById = new Map([
@@ -151,73 +146,5 @@ describe('elections in member logs', () => {
       ['won', undefined, 3],
     ]);
     expect(steps[0]!.at).toBe(timestamp(1_234));
-  });
-});
-
-describe('the start of an outage', () => {
-  const members = ['n1', 'n2', 'n3'];
-  const steps = [{ at: timestamp(1_020), node: 'n2', did: 'lost-leader' } as const];
-  const election = { before: 'n1', steps, at: timestamp(1_040) };
-  const faultEvent = (spec: Extract<ClusterEvent, { kind: 'fault' }>['spec']): ClusterEvent => ({
-    kind: 'fault',
-    fault: 1,
-    spec,
-    id: 1,
-    at: timestamp(1_000),
-  });
-  const cutLeaderFrom = (...to: readonly string[]): ClusterEvent =>
-    faultEvent({ kind: 'cut', links: to.map((name) => ({ from: name, to: 'n1' })) });
-
-  it.each([
-    ['the fault, if the fault kills the leader', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
-    [
-      'the `lost-leader` step, if the fault kills a follower',
-      faultEvent({ kind: 'kill', node: 'n3' }),
-      1_020,
-    ],
-    ['the fault, if the fault isolates the leader', cutLeaderFrom('n2', 'n3'), 1_000],
-    [
-      'the `lost-leader` step, if the leader keeps a majority despite the fault',
-      cutLeaderFrom('n2'),
-      1_020,
-    ],
-  ])('is the time of %s', (_label, fault, startMs) => {
-    expect(findOutageStart(election, [fault], members)).toBe(timestamp(startMs));
-  });
-
-  it('is not the time of a graceful stop, during which the leader keeps serving', () => {
-    const stopEvent = { ...faultEvent({ kind: 'stop', node: 'n1' }), tookMs: 500 };
-
-    expect(findOutageStart(election, [stopEvent], members)).toBe(timestamp(1_020));
-  });
-
-  it('is not the time of a fault that was already healed', () => {
-    const spec = { kind: 'pause', node: 'n1' } as const;
-    const paused = faultEvent(spec);
-    const healed = { kind: 'healed', fault: 1, spec, id: 2, at: timestamp(1_010) } as const;
-
-    expect(findOutageStart(election, [paused, healed], members)).toBe(timestamp(1_020));
-  });
-
-  it('is the time of the first fault if a second fault is still in the process of replacing it', () => {
-    const spec = { kind: 'pause', node: 'n1' } as const;
-    const slowTiming = { at: timestamp(1_010), tookMs: 400 };
-    const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slowTiming } as const;
-    const killEvent = {
-      ...faultEvent({ kind: 'kill', node: 'n1' }),
-      fault: 2,
-      id: 3,
-      ...slowTiming,
-    };
-
-    expect(findOutageStart(election, [faultEvent(spec), healed, killEvent], members)).toBe(
-      timestamp(1_000),
-    );
-  });
-
-  it('is the moment at which the leader loses its majority', () => {
-    const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: timestamp(ms) }));
-
-    expect(findOutageStart({ ...election, steps: losses }, [], members)).toBe(timestamp(1_020));
   });
 });
