@@ -129,6 +129,22 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     expect(await page.getByLabel('s', { exact: true }).inputValue()).toBe('-90');
   });
 
+  it('injects the delay that was typed, and none while that is invalid', async () => {
+    await node('n2').click();
+    await page.getByLabel('Link from n2 to').selectOption('n3');
+    const delay = page.getByLabel('ms', { exact: true });
+    for (const invalid of ['-1', '']) {
+      await delay.fill('100');
+      await button('Slow').and(page.locator(':enabled')).waitFor();
+      await delay.fill(invalid);
+      await button('Slow').and(page.locator(':disabled')).waitFor();
+    }
+    await delay.pressSequentially('90000');
+    await button('Slow').click();
+
+    await healthBanner('n2 ⇄ n3 slow, 90000 ms').waitFor();
+  });
+
   it('injects faults on client links when the cluster has client proxies', async () => {
     expect(await node('client').count()).toBe(0);
     const { nodes } = await source.status();

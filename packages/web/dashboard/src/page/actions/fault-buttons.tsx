@@ -66,9 +66,10 @@ function FaultButton({
     const spec = { kind, ...target, ...values.value } as Fault;
     return performAction({ kind: 'fault', spec, forMs: faultDurationMs.value });
   };
+  const isInvalid = Object.values(values.value).some((value) => Number.isNaN(value));
   return (
     <>
-      <Button disabled={disabled} onPress={inject}>
+      <Button disabled={disabled || isInvalid} onPress={inject}>
         {label}
       </Button>
       {inputs.map((name) => (
@@ -96,7 +97,7 @@ type Unit = {
 };
 
 const units: Partial<Record<FaultParameter['value'], Unit>> = {
-  duration: { label: 'ms', attributes: { min: 0, max: 60_000 }, ratio: [1, 1] },
+  duration: { label: 'ms', attributes: { min: 0 }, ratio: [1, 1] },
   rate: {
     label: 'Mbit/s',
     attributes: { min: 0, step: 'any', placeholder: 'max' },
@@ -109,6 +110,7 @@ const units: Partial<Record<FaultParameter['value'], Unit>> = {
 type InputProps = {
   readonly parameter: FaultParameter | undefined;
   readonly initial: ParameterValues[string];
+  /** Gets NaN for an invalid value. */
   readonly onChange: (value: number | undefined) => void;
 };
 
@@ -125,8 +127,8 @@ function ParameterInput({ parameter, initial, onChange }: InputProps) {
         defaultValue={typeof initial === 'number' ? (initial * denominator) / numerator : ''}
         onInput={({ currentTarget: { valueAsNumber, validity } }) => {
           const value = (valueAsNumber * numerator) / denominator;
-          if (initial === undefined) onChange(value > 0 ? value : undefined);
-          else if (validity.valid && !Number.isNaN(value)) onChange(value);
+          if (!validity.valid) onChange(Number.NaN);
+          else onChange(initial !== undefined || value > 0 ? value : undefined);
         }}
       />{' '}
       {unit.label}
