@@ -66,6 +66,8 @@ function forward(request, response) {
     { method, headers, agent: false },
     (upstreamResponse) => {
       response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.rawHeaders);
+      // A watch sends its headers long before its body.
+      response.flushHeaders();
       upstreamResponse.pipe(response);
       upstreamResponse.on('error', () => response.destroy());
     },

@@ -47,15 +47,16 @@ export async function readKey(path: string, { quorum = false } = {}): Promise<Re
 
 /**
  * Waits for the next change at or below `path`, starting at `index`. Returns undefined if the
- * member closes the watch without an event.
+ * member closes the watch without an event. Calls `onOpen` once a member has accepted the watch.
  */
 export async function nextEvent(
   path: string,
   index: number,
   signal: AbortSignal,
+  onOpen: () => void,
 ): Promise<StoreEvent | undefined> {
   const query = `wait=true&recursive=true&waitIndex=${index}`;
-  const { body } = await sendRequest(`${toKeyUrl(path)}?${query}`, { signal });
+  const { body } = await sendRequest(`${toKeyUrl(path)}?${query}`, { signal }, onOpen);
   return body as StoreEvent | undefined;
 }
 
@@ -75,16 +76,15 @@ function toKeyUrl(path: string): string {
 async function sendRequest(
   url: string,
   init: RequestInit,
+  onOpen?: () => void,
 ): Promise<{ readonly body: unknown; readonly index: number }> {
-  let response: Response;
-  let text: string;
-  try {
-    response = await fetch(url, init);
-    text = await response.text();
-  } catch {
+  const failWith = (error: Error) => (): never => {
     init.signal?.throwIfAborted();
-    throw clusterGoneError();
-  }
+    throw error;
+  };
+  const response = await fetch(url, init).catch(failWith(clusterGoneError()));
+  if (response.ok) onOpen?.();
+  const text = await response.text().catch(failWith(new Error('the member has disconnected')));
   // An etcd without the v2 API responds with plain text instead of JSON.
   if (!response.ok && !text.startsWith('{')) throw new Error(noV2ApiMessage);
   const body = text.trim() === '' ? undefined : (JSON.parse(text) as unknown);

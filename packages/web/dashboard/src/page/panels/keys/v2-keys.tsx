@@ -1,7 +1,6 @@
 // The v2 key browser: the endpoint, the key tree, and the details of the selected key.
 import { useSignal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
-import { whileVisible } from '../../common/event-stream.js';
+import { useRef } from 'preact/hooks';
 import {
   Button,
   CopyableCommand,
@@ -22,6 +21,7 @@ import { V2KeysModel } from './v2-model.js';
 import { NewKey } from './new-key.js';
 import { StoreError, sendChange, storeErrorCodes } from './v2-client.js';
 import { TreeView, focusTree } from './tree-view.js';
+import { WatchState, useLeaderWatch } from './watch-state.js';
 
 /** Module-level, so that directories stay expanded while the user visits another view. */
 const model = new V2KeysModel(browserClock);
@@ -33,7 +33,7 @@ export function V2Keys() {
   const isCreating = useSignal(false);
   const lastChange = useSignal<AppliedChange | undefined>(undefined);
   const lastSelectedKey = useRef<Key | undefined>(undefined);
-  useEffect(() => whileVisible(() => model.start()), []);
+  useLeaderWatch(model);
 
   const { selected, revision, watchError } = model;
   const path = selected.value;
@@ -118,9 +118,7 @@ function ConnectionInfo() {
       <Property name="Endpoint">{endpointNode?.clientUrls[0] ?? 'unknown'}</Property>
       <Property name="API">v2</Property>
       <Property name="Index">{storeIndex}</Property>
-      <Property name="Updates">
-        {watchError.value === null ? 'live' : watchError.value === undefined ? '…' : 'disconnected'}
-      </Property>
+      <WatchState error={watchError.value} />
     </dl>
   );
 }

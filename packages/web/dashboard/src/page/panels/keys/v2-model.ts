@@ -152,16 +152,17 @@ export class V2KeysModel {
   }
 
   async #runWatch(root: string, signal: AbortSignal): Promise<void> {
+    const clearError = (): void => void (this.watchError.value = null);
     while (!signal.aborted) {
       try {
         const waitIndex = this.#nextIndexes.get(root) ?? 0;
         if (waitIndex === 0) this.#nextIndexes.set(root, (await this.#reload(root)) + 1);
         else {
-          const event = await nextEvent(root, waitIndex, signal);
+          const event = await nextEvent(root, waitIndex, signal, clearError);
           if (event === undefined) await this.#waitBeforeRetry(signal);
           else this.#enqueueEvent(root, event);
         }
-        this.watchError.value = null;
+        clearError();
       } catch (error) {
         if (this.#watches.get(root)?.signal !== signal) return;
         if (error instanceof StoreError && error.code === storeErrorCodes.eventIndexCleared) {

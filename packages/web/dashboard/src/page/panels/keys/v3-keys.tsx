@@ -1,9 +1,7 @@
 // The v3 key browser: the keys with a given prefix, and the details of the selected key.
 import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
 import { browserClock } from '../../common/clock.js';
-import { whileVisible } from '../../common/event-stream.js';
 import { CopyableCommand, EmptyState, ErrorMessage, Loading } from '../../common/components.js';
 import { formatCorralCommand } from '../corral-command.js';
 import { Property } from '../property.js';
@@ -12,12 +10,13 @@ import { Value } from './key-detail.js';
 import { V3KeysModel, listedKeysMax } from './v3-model.js';
 import type { V3Key } from './v3-client.js';
 import { formatByteCount } from './value-format.js';
+import { WatchState, useLeaderWatch } from './watch-state.js';
 
 const model = new V3KeysModel(browserClock);
 
 export function V3Keys() {
   const error = useSignal<unknown>(undefined);
-  useEffect(() => whileVisible(() => model.start()), []);
+  useLeaderWatch(model);
   const { keys, selected, watchError, prefix } = model;
   const selectKey = async (key: string): Promise<void> => {
     error.value = undefined;
@@ -27,7 +26,7 @@ export function V3Keys() {
     <div class="panel">
       <dl class="facts">
         <Property name="Revision">{model.revision}</Property>
-        <Property name="Updates">{watchError.value === null ? 'live' : 'disconnected'}</Property>
+        <WatchState error={watchError.value} />
       </dl>
       <div class="tools">
         <label class="go-to">
