@@ -78,13 +78,15 @@ async function sendRequest(
   init: RequestInit,
   onOpen?: () => void,
 ): Promise<{ readonly body: unknown; readonly index: number }> {
-  const failWith = (error: Error) => (): never => {
+  const response = await fetch(url, init).catch(() => {
     init.signal?.throwIfAborted();
-    throw error;
-  };
-  const response = await fetch(url, init).catch(failWith(clusterGoneError()));
+    throw clusterGoneError();
+  });
   if (response.ok) onOpen?.();
-  const text = await response.text().catch(failWith(new Error('the member has disconnected')));
+  const text = await response.text().catch(() => {
+    init.signal?.throwIfAborted();
+    throw new Error('the member has disconnected');
+  });
   // An etcd without the v2 API responds with plain text instead of JSON.
   if (!response.ok && !text.startsWith('{')) throw new Error(noV2ApiMessage);
   const body = text.trim() === '' ? undefined : (JSON.parse(text) as unknown);
