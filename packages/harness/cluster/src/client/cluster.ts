@@ -162,6 +162,7 @@ export class Cluster extends FaultShorthands {
    * ended, for example through `forMs`.
    */
   readonly #injectedIds = new Set<number>();
+  readonly #unsentStatuses = new Map<string, Promise<ClusterStatus | undefined>>();
   #resetAt = -Infinity;
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /**
@@ -443,7 +444,7 @@ export class Cluster extends FaultShorthands {
    * `units: false` when polling frequently.
    */
   async status(options: Partial<InspectOptions> = {}): Promise<ClusterStatus> {
-    const status = await this.#daemon.callIfRunning('status', { ...options, caller: process.pid });
+    const status = await this.#requestStatus(options);
     if (status !== undefined) return status;
     const { plan } = this;
     const stopped = stoppedStatus(plan);
@@ -493,6 +494,18 @@ export class Cluster extends FaultShorthands {
     const target = toNodeName(node);
     const isName = this.plan.nodes.some(({ name }) => name === target);
     return isName ? target : (await this.resolve(target, { units: false })).name;
+  }
+
+  /**
+   * Requests the status from the daemon. Requests that are made together, as when a test runs a command on
+   * every node, share one call, because each call queries all members.
+   */
+  #requestStatus(options: Partial<InspectOptions>): Promise<ClusterStatus | undefined> {
+    return this.#unsentStatuses.getOrInsertComputed(JSON.stringify(options), async (key) => {
+      await Promise.resolve();
+      this.#unsentStatuses.delete(key);
+      return this.#daemon.callIfRunning('status', { ...options, caller: process.pid });
+    });
   }
 
   async #namesOf(targets: string): Promise<readonly string[]> {

@@ -66,7 +66,7 @@ export class Fleet {
 
   /** Returns undefined if fleet has no such unit. */
   async unit(name: string): Promise<FleetUnit | undefined> {
-    const status = await this.#withRegistry((registry) => this.#readStatus(registry));
+    const status = await this.status(await this.#cluster.status({ units: false }));
     return findUnit(status, withUnitType(name));
   }
 
