@@ -179,7 +179,9 @@ export class ClusterWaiter<View extends ClusterView> {
           clock: systemClock,
           what: description,
           timeoutMs,
-          intervalMaxMs: 50,
+          // A status queries every member, so more frequent polls would slow down what they wait for.
+          intervalMs: 10,
+          intervalMaxMs: 100,
           ...(signal === undefined ? {} : { signal }),
         },
       );

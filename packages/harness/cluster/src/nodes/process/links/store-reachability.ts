@@ -7,7 +7,12 @@ import type { Clock } from '@corral/kit';
 import type { UnitState } from '@corral/units';
 import { hasListener } from '../../host/socket-owner.js';
 
-const pollIntervalMs = 20;
+/**
+ * Between these limits, the polling interval is a fifth of the time since the start. A slow start usually means
+ * a busy host, which frequent polls would slow down further.
+ */
+const intervalMinMs = 20;
+const intervalMaxMs = 100;
 
 type StoreReachabilityOptions = {
   /**
@@ -40,8 +45,10 @@ export class StoreReachability {
 
   async #notifyWhenListening(generation: number): Promise<void> {
     const { getUrls, clock, onChange } = this.#options;
+    const startedAt = clock.now();
     while (!(await areListening(getUrls()))) {
-      await clock.sleep(pollIntervalMs);
+      const intervalMs = Math.max(intervalMinMs, (clock.now() - startedAt) / 5);
+      await clock.sleep(Math.min(intervalMs, intervalMaxMs));
       if (generation !== this.#generation) return;
     }
     if (generation === this.#generation) await onChange(true);

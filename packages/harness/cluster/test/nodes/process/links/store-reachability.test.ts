@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { StoreReachability } from '../../../../src/nodes/process/links/store-reachability.js';
 
 async function reserveUrl(): Promise<{ readonly url: string; listen(): Promise<void> }> {
@@ -66,6 +66,21 @@ it('reports a starting store as reachable once it listens on all its URLs', asyn
   await clock.advance(100);
   await poll(() => notifications[1], pollOptions('the store to become reachable'));
   expect(notifications).toEqual([false, true]);
+});
+
+it('checks the ports less often when the start is slow', async () => {
+  const client = await reserveUrl();
+  const { reachability, clock } = createFixture(client.url);
+  await reachability.update('activating');
+  await waitForFailedCheck(clock);
+  await clock.advance(1_000);
+  await waitForFailedCheck(clock);
+  const sleep = vi.spyOn(clock, 'sleep');
+
+  await clock.advance(1_000);
+  await waitForFailedCheck(clock);
+
+  expect(sleep).toHaveBeenLastCalledWith(100);
 });
 
 it('stops checking the ports if the store fails before it listens', async () => {
