@@ -124,6 +124,14 @@ export const realDiskFs: DiskFs = {
     ),
 };
 
+/**
+ * Allocates zeroed memory for a write that fills a whole file. It uses shared memory, which V8 does not count
+ * toward its heap limit. A plain buffer of several MiB makes a new member run a full garbage collection.
+ */
+export function allocateFileBuffer(bytes: number): Buffer {
+  return Buffer.from(new SharedArrayBuffer(bytes));
+}
+
 /** Lists a directory. A missing one counts as empty. */
 export async function listIfExists(reader: ReaderFs, dir: string): Promise<string[]> {
   try {

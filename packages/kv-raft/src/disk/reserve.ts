@@ -2,6 +2,7 @@
 // incompressible random bytes, because zeros take almost no space on a compressing file system.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { allocateFileBuffer } from './disk-fs.js';
 import type { DiskFs } from './disk-fs.js';
 
 /**
@@ -52,7 +53,7 @@ export class ReserveFile {
       const file = await this.#fs.open(tempPath, 'create');
       try {
         const pattern = randomBytes(patternBytes);
-        await file.writeAt(Buffer.alloc(this.#bytes, pattern), 0);
+        await file.writeAt(allocateFileBuffer(this.#bytes).fill(pattern), 0);
         await file.sync();
       } finally {
         await file.close();

@@ -7,6 +7,7 @@ import { errorMessage } from '@corral/kit';
 import type { Identity } from './storage.js';
 import { readUint64, writeUint64 } from './entry-codec.js';
 import { formatLevel } from './format-level.js';
+import { allocateFileBuffer } from './disk-fs.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
 import { DiskError, replaceMemberAdvice, isOutOfSpace } from './errors.js';
 
@@ -198,7 +199,7 @@ export class SegmentPreallocator {
       await this.#fs.remove(path);
       const created = await this.#fs.open(path, 'create');
       try {
-        await created.writeAt(Buffer.alloc(bytes), 0);
+        await created.writeAt(allocateFileBuffer(bytes), 0);
         await created.sync();
       } finally {
         await created.close();
