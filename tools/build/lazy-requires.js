@@ -17,3 +17,17 @@ export function makeRequiresLazy(code) {
     return lazyDeclaration + remainingCode.replace(accessPattern, `(late_${name}())`);
   }, code);
 }
+
+/**
+ * Rewrites an ES module bundle so that it gets Node's modules without `import`. An import reads every
+ * export, including those that load on first use. For node:http, that is Node's whole `fetch` client.
+ *
+ * @param {string} code
+ */
+export function replaceBuiltinImports(code) {
+  return code.replace(
+    /^import (\{[\w$, ]+\}) from ("node:[\w/]+");$/gm,
+    (_, /** @type {string} */ names, /** @type {string} */ id) =>
+      `const ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule(${id});`,
+  );
+}

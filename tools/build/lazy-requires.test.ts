@@ -1,14 +1,15 @@
-// Runs `makeRequiresLazy` on real output of the bundler, because it depends on the format of that output.
+// Runs the rewrites on real output of the bundler, because they depend on the format of that output.
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { bundleSources } from '@corral/kit/build';
 import { rolldown } from 'rolldown';
 import { describe, expect, it } from 'vitest';
-import { makeRequiresLazy } from './lazy-requires.js';
+import { makeRequiresLazy, replaceBuiltinImports } from './lazy-requires.js';
+
+const tree = join(import.meta.dirname, '../..');
 
 /** Runs `entry` with stubs for Node's modules. Returns its log, which also has each `require` call. */
 async function runLazily(entry: string): Promise<readonly string[]> {
-  const tree = join(import.meta.dirname, '../..');
   const { chunks } = await bundleSources(rolldown, tree, { entry, output: { format: 'cjs' } });
   const events: string[] = [];
   runInNewContext(makeRequiresLazy(chunks[0].code), {
@@ -55,5 +56,23 @@ describe('makeRequiresLazy', () => {
       log(Object.keys(net).includes('connect'));`);
 
     expect(events).toEqual(['require node:net', 'start', true]);
+  });
+});
+
+describe('replaceBuiltinImports', () => {
+  it('binds named and renamed exports without an import', async () => {
+    const entry = `import { basename, sep } from 'node:path/posix';
+      import { basename as windowsBasename } from 'node:path/win32';
+      log(basename('a/b'), windowsBasename('c:d'), sep);`;
+    const { chunks } = await bundleSources(rolldown, tree, { entry, output: { format: 'esm' } });
+    const values: unknown[] = [];
+
+    // A script cannot contain an import, so this throws if one is left.
+    runInNewContext(replaceBuiltinImports(chunks[0].code).replace('export {};', ''), {
+      process,
+      log: (...args: unknown[]) => values.push(...args),
+    });
+
+    expect(values).toEqual(['b', 'd', '/']);
   });
 });

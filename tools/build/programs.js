@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { bundle, kit, root } from './kit.js';
-import { makeRequiresLazy } from './lazy-requires.js';
+import { makeRequiresLazy, replaceBuiltinImports } from './lazy-requires.js';
 import { warmUp } from './warm-up.js';
 
 /** @import { Output } from './outputs.js' */
@@ -37,7 +37,7 @@ const harnessPrograms = ['corral', 'daemon'];
  * These load all of Node's modules at startup. fleetd changes V8's flags before it has used them, and V8 would
  * then reject their code caches.
  */
-const eagerPrograms = [...harnessPrograms, 'fleetd'];
+const eagerPrograms = ['fleetd'];
 /** Scripts call these in loops, so they need a code cache with every Node. */
 const locallyCachedPrograms = ['corral', 'etcdctl'];
 
@@ -53,7 +53,9 @@ export function singleFile(entry, file) {
       const { chunks, inputs } = await queue(() =>
         bundle({ entry: { main: entry }, output: { format, codeSplitting: false } }),
       );
-      return { inputs, files: { [file]: addHash(chunks[0].code) } };
+      const { code } = chunks[0];
+      const source = format === 'cjs' ? makeRequiresLazy(code) : replaceBuiltinImports(code);
+      return { inputs, files: { [file]: addHash(source) } };
     },
   };
 }
@@ -103,6 +105,8 @@ function bundleForCodeCache(name) {
   const ownPath = harnessPrograms.includes(name) ? `../../${name}.js` : `../${name}.mjs`;
   return bundle({
     entry: entry.join('\n'),
+    // A command runs few of the CLI's modules, and the code cache loads faster without the others.
+    input: { optimization: { pifeForModuleWrappers: name !== 'corral' } },
     plugins: [loadDiscoveryFromItsBundle, rewriteModuleSyntax(ownPath)],
     // Compile `import()` to `require()`, because the bundle's loader provides `require`.
     output: { format: 'cjs', codeSplitting: false, dynamicImportInCjs: false },

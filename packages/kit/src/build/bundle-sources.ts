@@ -11,7 +11,10 @@ import { replaceModules } from './replaced-modules.js';
 export type BundleRequest = {
   /** The source text of the entry module, or else the entry files by the names of their chunks. */
   readonly entry: string | Readonly<Record<string, string>>;
-  readonly input?: Pick<Rolldown.InputOptions, 'external' | 'platform' | 'treeshake'>;
+  readonly input?: Pick<
+    Rolldown.InputOptions,
+    'external' | 'optimization' | 'platform' | 'treeshake'
+  >;
   readonly plugins?: readonly Rolldown.Plugin[];
   readonly output: Rolldown.OutputOptions;
 };
