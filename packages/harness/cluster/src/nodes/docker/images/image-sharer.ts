@@ -21,8 +21,10 @@ export type ImageSharerOptions = {
 
 export class ImageSharer {
   readonly #options: ImageSharerOptions;
-  /** The finished and pending attempts, by image ID. */
+  /** The finished and pending attempts, by image ID. Each resolves once nodes can use its result. */
   readonly #attempts = new Map<string, Promise<void>>();
+  /** Each resolves once the container of an attempt is gone. */
+  readonly #cleanups: Promise<void>[] = [];
   readonly #closing = new AbortController();
 
   constructor(options: ImageSharerOptions) {
@@ -31,30 +33,34 @@ export class ImageSharer {
 
   /** Never rejects. After a failure, the nodes do not find the image in the store, and get a copy instead. */
   share(image: HostImage, nodeImage: string): Promise<void> {
-    return this.#attempts.getOrInsertComputed(image.id, () =>
-      this.#share(image, nodeImage).catch((error: unknown) => {
+    return this.#attempts.getOrInsertComputed(image.id, () => {
+      const leased = Promise.withResolvers<void>();
+      const finished = this.#share(image, nodeImage, leased.resolve).catch((error: unknown) => {
         const fields = { image: image.name, error: errorMessage(error) };
         this.#options.logger.warn('cannot share the layers of an image, so nodes copy it', fields);
-      }),
-    );
+      });
+      this.#cleanups.push(finished);
+      return Promise.race([leased.promise, finished]);
+    });
   }
 
   /** Interrupts the pending attempts, and resolves once their containers are gone. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await Promise.all(this.#attempts.values());
+    await Promise.all(this.#cleanups);
   }
 
-  async #share(image: HostImage, nodeImage: string): Promise<void> {
+  /** Calls `onLeased` if the image is already stored, because the nodes then need nothing else. */
+  async #share(image: HostImage, nodeImage: string, onLeased: () => void): Promise<void> {
     const { engine, key, holder, ensureNetwork, logger } = this.#options;
     const { signal } = this.#closing;
     signal.throwIfAborted();
-    // The network keeps the lease valid until the first node exists.
-    await ensureNetwork();
     const access = { engine, nodeImage, labels: clusterLabels(key), signal };
     const storeBytes = await withLayerStore({ ...access, purpose: 'fill' }, async (run) => {
+      // The network keeps the lease valid until the first node exists.
+      await ensureNetwork();
       const { isStored, storedLayerCount } = await run('lease', { holder, image });
-      if (isStored) return undefined;
+      if (isStored) return void onLeased();
       return withImageExports(engine, signal, (send) =>
         send(image, storedLayerCount, (archive) => run('fill', image, archive)),
       );

@@ -1,4 +1,5 @@
 // Tests which builds of an image reach the layer store and a node, over rebuilds, restarts and failures.
+import { scheduler } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { DockerNodeOptions } from '../../../../src/nodes/docker/container/node-options.js';
@@ -17,6 +18,7 @@ const fakes = vi.hoisted(() => ({
   send: vi.fn(),
   store: vi.fn(),
   remove: vi.fn(),
+  unlock: vi.fn(),
 }));
 vi.mock('../../../../src/nodes/docker/exec/exec.js', () => ({
   execInContainer: (_engine: unknown, _container: unknown, args: string[]) =>
@@ -34,7 +36,8 @@ vi.mock('../../../../src/nodes/docker/images/partial-export.js', () => ({
 vi.mock('../../../../src/nodes/docker/images/layer-store.js', () => ({
   lockTimeoutSeconds: 60,
   readLayerProgram: () => '',
-  withLayerStore: (_access: unknown, use: (run: unknown) => unknown) => use(fakes.store),
+  withLayerStore: (_access: unknown, use: (run: unknown) => Promise<unknown>) =>
+    use(fakes.store).finally(fakes.unlock),
 }));
 vi.mock('../../../../src/nodes/docker/images/shared-layers.js', () => ({
   removeSharedLayers: fakes.remove,
@@ -77,6 +80,24 @@ it('leases each build once, fills the missing ones, and survives a failure', asy
   expect(await share('v1')).toBe('');
   await sharer.close();
   expect(await share('v2')).toBe('warning');
+});
+
+it('lets nodes use a stored image while its container is removed, and closes only after that', async () => {
+  const removal = Promise.withResolvers<void>();
+  fakes.unlock.mockReturnValue(removal.promise);
+  fakes.store.mockReturnValue({ isStored: true });
+  const options = { engine, key, ensureNetwork: () => Promise.resolve() };
+  const sharer = new ImageSharer(options as unknown as ImageSharerOptions);
+  const events: string[] = [];
+
+  void sharer.share(build('v1'), 'node').then(() => events.push('shared'));
+  await scheduler.yield();
+  const closed = sharer.close().then(() => events.push('closed'));
+  await scheduler.yield();
+  expect(events).toEqual(['shared']);
+
+  removal.resolve();
+  await closed;
 });
 
 it.each([
