@@ -46,6 +46,7 @@ export class NodeLifecycle {
    */
   readonly #healableNodes = new Set<string>();
   #pendingHealCount = 0;
+  #stoppingCount = 0;
 
   constructor(
     options: NodeSetOptions,
@@ -178,7 +179,9 @@ export class NodeLifecycle {
     this.#healableNodes.delete(handle.plan.name);
     const stop = (): Promise<NodeStopResult> =>
       this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
-    await stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
+    const options = { clock: this.#options.clock, warn, countStopping: () => this.#stoppingCount };
+    this.#stoppingCount += 1;
+    await stopWithProgress(handle, stop, options).finally(() => (this.#stoppingCount -= 1));
     await this.#nodes.publisher.refresh();
   }
 

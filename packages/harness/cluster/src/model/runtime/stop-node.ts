@@ -6,21 +6,36 @@ import type { NodeStopResult, NodeHandle } from './runtime.js';
 /** The same limit that systemd gives a machine to power off (JobTimeoutSec= in poweroff.target). */
 export const shutdownTimeoutMs = 30 * 60_000;
 
-const pollIntervalMs = 3_000;
+const pollIntervalMinMs = 3_000;
+/**
+ * Nodes that stop together share the host's cores. A shorter interval would report units that only wait for a
+ * core, and the queries would slow the shutdown down further.
+ */
+const pollIntervalPerNodeMs = 500;
 
 export type Warn = (text: string) => void;
+
+type StopOptions = {
+  readonly clock: Clock;
+  readonly warn: Warn;
+  /** How many nodes are stopping at the same time, including this one. */
+  readonly countStopping?: () => number;
+};
 
 export async function stopWithProgress(
   node: NodeHandle,
   stop: () => Promise<NodeStopResult>,
-  { clock, warn }: { readonly clock: Clock; readonly warn: Warn },
+  { clock, warn, countStopping = () => 1 }: StopOptions,
 ): Promise<void> {
   const { name } = node.plan;
   const finished = new AbortController();
   const reportProgress = async (): Promise<void> => {
     let reportedUnits: string | undefined;
-    for (;;) {
-      await clock.sleep(pollIntervalMs, { signal: finished.signal });
+    for (let waitedMs = 0; ;) {
+      await clock.sleep(pollIntervalMinMs, { signal: finished.signal });
+      waitedMs += pollIntervalMinMs;
+      if (waitedMs < countStopping() * pollIntervalPerNodeMs) continue;
+      waitedMs = 0;
       const units = (await node.listStoppingUnits()).join(' ');
       finished.signal.throwIfAborted();
       if (units !== reportedUnits)

@@ -10,6 +10,7 @@ import { testPlan } from '../../support/plan.js';
 async function stopSlowNode(
   stopResult: NodeStopResult,
   stoppingUnitsAt: (seconds: number) => readonly string[],
+  stoppingCount = 1,
 ): Promise<readonly string[]> {
   const clock = new ManualClock();
   const node = new MemoryNode(testPlan({ central: 1 }).nodes[0]!);
@@ -19,6 +20,7 @@ async function stopSlowNode(
   const stopped = stopWithProgress(node, () => clock.sleep(20_000).then(() => stopResult), {
     clock,
     warn: (text) => messages.push(text),
+    countStopping: () => stoppingCount,
   });
   for (let i = 0; i < 20; i += 1) await clock.advance(1_000);
   await stopped;
@@ -35,6 +37,12 @@ it('reports the units that a stopping node is waiting for, each time that list c
     'n1 is waiting for db.service to stop',
     'n1 is waiting for its remaining processes to stop',
   ]);
+});
+
+it('asks later if many nodes stop at once, because they wait for the same cores', async () => {
+  const messages = await stopSlowNode(cleanStop, (seconds) => [`after-${seconds}s.service`], 24);
+
+  expect(messages).toEqual(['n1 is waiting for after-12s.service to stop']);
 });
 
 it('warns when a unit or the node itself had to be killed during a stop', async () => {

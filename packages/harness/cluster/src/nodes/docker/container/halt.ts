@@ -3,13 +3,15 @@
 // that.
 import type Docker from 'dockerode';
 import { engineStatusCode } from '@corral/images/engine';
+import { backoff } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { NodeStopResult } from '../../../model/runtime/runtime.js';
 import { readSingleFile } from '../archive/tar.js';
 import { killedUnitsCode, killedUnitsFile, stopSignal } from './node-container.js';
 
-const resendIntervalMs = 2_000;
+/** The delays grow, because each signal costs the engine a process. */
+const resendDelays = { firstMs: 2_000, maxMs: 16_000 };
 const sigkillExitCode = 137;
 /** The HTTP statuses with which Docker rejects a signal for a container that has already exited. */
 const notRunningStatuses = [304, 404, 409];
@@ -26,11 +28,12 @@ export async function halt(container: Docker.Container, clock: Clock): Promise<N
   exited.catch(() => undefined);
   const signalUntilExit = async (): Promise<never> => {
     const deadline = clock.now() + shutdownTimeoutMs;
+    const delays = backoff(resendDelays);
     // Keep resending the signal, because it is ignored early in the boot, while a shell is still
     // PID 1. systemd tolerates repeated signals.
     while (clock.now() < deadline) {
       await container.kill({ signal: stopSignal });
-      await clock.sleep(resendIntervalMs, { signal: abortController.signal });
+      await clock.sleep(delays.next(), { signal: abortController.signal });
     }
     await container.kill({ signal: 'SIGKILL' });
     return new Promise<never>(() => undefined);
