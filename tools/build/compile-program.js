@@ -30,7 +30,7 @@ const workloads = {
   etcdctl: runKeyCommands,
   fleetd: runFleetd,
   systemctl: showSystemctlHelp,
-  corral: listClusters,
+  corral: runCommands,
   daemon: runDaemon,
 };
 
@@ -207,14 +207,34 @@ async function setMissingControlSocket() {
   process.env[controlSocketEnvVar] = join(dataDir, 'none');
 }
 
-/** An empty CORRAL_HOME and an unreachable Docker socket keep the host's clusters untouched. */
-function listClusters() {
-  Object.assign(process.env, { CORRAL_HOME: dataDir, DOCKER_HOST: `unix://${dataDir}/none` });
-  run(['list']);
+/**
+ * Runs the most common commands on a stopped cluster. Its own CORRAL_HOME and an unreachable Docker socket keep
+ * the host's clusters untouched.
+ */
+async function runCommands() {
+  const { poll, systemClock } = await import('../../packages/kit/dist/index.js');
+  const { name: cluster } = await createCluster();
+  Object.assign(process.env, {
+    CORRAL_HOME: dataDir,
+    CORRAL_NAME: cluster,
+    DOCKER_HOST: `unix://${dataDir}/none`,
+  });
+  const pendingCode = 10;
+  for (const line of ['list', 'status', 'logs', 'exec n1 true', 'etcdctl get a']) {
+    process.exitCode = pendingCode;
+    run(line.split(' '));
+    const isDone = () => process.exitCode !== pendingCode || undefined;
+    await poll(isDone, { clock: systemClock, what: line, timeoutMs: 60_000 });
+  }
+  process.exit(0);
 }
 
 /** The daemon exits on its own, because no client tells it to boot the cluster. */
 async function runDaemon() {
+  run([(await createCluster()).dir, 'up', '1']);
+}
+
+async function createCluster() {
   const { ClusterState } =
     await import('../../packages/harness/cluster/dist/model/state/cluster-state.js');
   const { makePlan } = await import('../../packages/harness/cluster/dist/model/planner/plan.js');
@@ -222,7 +242,7 @@ async function runDaemon() {
   const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
   const state = new ClusterState(dataDir, 'k');
   state.createPlan(makePlan(spec, planOptions).plan, process.pid);
-  run([state.dir, 'up', '1']);
+  return state;
 }
 
 /** @param {readonly string[]} args */
