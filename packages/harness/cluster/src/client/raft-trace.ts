@@ -83,21 +83,16 @@ function toEvent(atMs: number, note: string): TraceEvent {
 /** The daemon's events follow its list of active faults, which is not always what happens to the nodes. */
 function listFaults(events: readonly ClusterEvent[]): readonly TraceEvent[] {
   const injected = new Set<number>();
-  const unhealed = new Set<number>();
   return events.flatMap((event) => {
     if (event.kind !== 'fault' && event.kind !== 'healed') return [];
     const { at, fault, spec } = event;
     if (fault === null) return toEvent(at, formatEventTitle(event));
-    if (event.kind === 'fault' && injected.has(fault)) {
-      unhealed.add(fault);
+    if (event.kind === 'fault' && injected.has(fault))
       return toEvent(at, `Healing the ${spec.kind} fault has failed`);
-    }
     injected.add(fault);
     const downNodes = getAffectedNodes(spec).filter((node) => takesDown(spec, node));
     if (event.kind === 'fault' || downNodes.length === 0)
       return toEvent(at, formatEventTitle(event));
-    // The daemon drops the fault of a node that has failed to start, which is not a second healing.
-    if (unhealed.delete(fault)) return [];
     // The node is not "back": it has yet to start, or another fault or action keeps it down.
     return toEvent(at, `The ${spec.kind} fault on ${formatList(downNodes)} is lifted`);
   });

@@ -16,7 +16,7 @@ import type { InjectionOptions } from './faults.js';
 import { HealingLog } from './healing-log.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
-import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
+import { requirePossibleQuorum } from './node-damage.js';
 import { hasWorkingDisk } from './node-disks.js';
 import { RequestFaultTracker } from './request-faults.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
@@ -329,15 +329,6 @@ export class Controller implements ControllerParts {
   /** Heals one fault, the faults of one node, or all faults. Healing all faults also ends the request faults. */
   async heal(target: HealTarget): Promise<void> {
     if (this.faults.list().length > 0) this.nodes.collector.startRecoveryPeriod();
-    await this.#heal(target).catch((error: unknown) => {
-      // If a node failed to start, drop its fault. The node is now down because it is damaged, and healing it
-      // again would not help.
-      if (isStartFailure(error)) this.faults.forgetNode(String(error.details['node']));
-      throw error;
-    });
-  }
-
-  async #heal(target: HealTarget): Promise<void> {
     if (target.id !== undefined) await this.faults.heal(target.id);
     else if (target.node !== undefined) await this.faults.healNode(target.node);
     else await Promise.all([this.faults.healAll(), this.requestFaults.cancelPending()]);

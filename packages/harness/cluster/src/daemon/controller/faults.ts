@@ -30,6 +30,7 @@ import { requireAvailable, requireReach } from './fault-availability.js';
 import { listErrors, throwAll, waitForAll, withRollbackErrors } from './fault-errors.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
+import { isStartFailure } from './node-damage.js';
 import { collectNodeFacts } from './reach-facts.js';
 import { UnitPauses, findUnitTarget } from './unit-faults.js';
 
@@ -195,8 +196,8 @@ export class FaultManager {
   }
 
   /**
-   * Heals one fault, or does nothing if it is no longer active. If healing fails, for example
-   * because a node does not start, the fault stays active and can be healed again.
+   * Heals one fault, or does nothing if it is no longer active. If healing fails, the fault stays
+   * active and can be healed again, except on a node that fails to boot.
    */
   async heal(id: number): Promise<void> {
     const fault = this.#active.get(id);
@@ -461,10 +462,14 @@ export class FaultManager {
     const { id } = fault.record;
     this.#removeNodes(id, nodes);
     const { succeeded, failed, errors } = await runOnNodes(nodes, (node) => this.#undo(spec, node));
-    if (failed.length > 0) {
+    // A node that has failed to boot is down because it is damaged. Healing it again would not help.
+    const unhealed = failed.filter(
+      (node, i) => !(takesDown(spec, node) && isStartFailure(errors[i])),
+    );
+    if (unhealed.length > 0) {
       const remaining = this.#active.get(id)?.record.spec;
       const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
-      this.#reactivate(fault, withNodes(spec, [...remainingNodes, ...failed]));
+      this.#reactivate(fault, withNodes(spec, [...remainingNodes, ...unhealed]));
     }
     // Run the disk recovery after any kind of fault. A member that was paused may have exited because of a
     // disk fault that is already healed.

@@ -1,6 +1,6 @@
 // Tests that an event is timestamped when its operation starts. Otherwise an application would
 // appear to see the effect before the cause.
-import { seededPrng } from '@corral/kit';
+import { ClusterError, seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
@@ -115,6 +115,21 @@ it('never timestamps a heal before the fault was restored by an earlier, failed 
     { kind: 'healed', fault: 1, at: 1_100 },
     { kind: 'fault', fault: 2, at: 1_000 },
   ]);
+});
+
+it.each([
+  ['a user', 0],
+  ['its timer', 100],
+])('records a fault once if its node cannot boot when %s heals it', async (_, forMs) => {
+  const { controller, clock, events, node } = await createFixture();
+  await controller.inject({ kind: 'kill', node: 'w1' }, forMs);
+  node.startError = new ClusterError('E_FAILED', 'damaged', { details: { node: 'w1' } });
+
+  if (forMs === 0) await expect(controller.heal({})).rejects.toThrow('damaged');
+  else await clock.advance(forMs);
+
+  expect(events).toMatchObject([{ kind: 'fault' }, { kind: 'healed' }]);
+  expect(controller.faults.list()).toEqual([]);
 });
 
 it('timestamps the addition of a node with the start of the operation', async () => {
