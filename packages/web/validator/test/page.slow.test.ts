@@ -38,7 +38,8 @@ describe.skipIf(!hasBrowser)('validator page', () => {
   beforeEach(async () => {
     await page.goto(server.url);
   });
-  afterEach(() => {
+  afterEach(async () => {
+    await page.evaluate(() => sessionStorage.clear());
     expect(problems.splice(0)).toEqual([]);
   });
 

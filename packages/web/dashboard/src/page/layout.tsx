@@ -51,6 +51,7 @@ export function Layout() {
       <header>
         <Brand />
         <Navigation />
+        <p class="aside time-zone">Times are in UTC</p>
       </header>
       <VerdictBanner />
       {currentView.value !== overview && <ErrorMessage error={actionError.value} />}

@@ -128,7 +128,7 @@ describe('time range', () => {
   });
 
   it('places ticks at round times, with finer labels for shorter ranges', () => {
-    const from = new Date(2026, 0, 1, 12, 0, 0, 250).getTime();
+    const from = Date.UTC(2026, 0, 1, 12, 0, 0, 250);
     const tickLabels = (length: number) =>
       computeTicks({ from, to: from + length }, 400).map(({ text }) => text);
 

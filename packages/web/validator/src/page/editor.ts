@@ -46,7 +46,7 @@ export class Editor {
       if (!isUndo || lastChange?.after !== textArea.value) return;
       event.preventDefault();
       this.#undoStack.pop();
-      this.#setText(lastChange.before);
+      this.setText(lastChange.before);
     });
     textArea.addEventListener('beforeinput', (event) => {
       if (event.inputType !== 'insertLineBreak') return;
@@ -72,6 +72,12 @@ export class Editor {
     this.#insertText(text);
     this.#textArea.setSelectionRange(0, 0);
     this.#highlights.reveal(0);
+  }
+
+  /** Unlike `replace`, leaves the focus where it is, and adds no undo step. */
+  setText(text: string): void {
+    this.#textArea.value = text;
+    this.#textArea.dispatchEvent(new Event('input'));
   }
 
   underlineFindings(findings: readonly ResponseFinding[]): void {
@@ -100,14 +106,9 @@ export class Editor {
       legacyDocument.execCommand('insertText', false, text);
     } else {
       const { value: before, selectionStart, selectionEnd } = this.#textArea;
-      this.#setText(before.slice(0, selectionStart) + text + before.slice(selectionEnd));
+      this.setText(before.slice(0, selectionStart) + text + before.slice(selectionEnd));
       this.#undoStack.push({ before, after: this.#textArea.value });
     }
-  }
-
-  #setText(text: string): void {
-    this.#textArea.value = text;
-    this.#textArea.dispatchEvent(new Event('input'));
   }
 
   /** Transforms every line that the selection touches, and keeps these lines selected. */

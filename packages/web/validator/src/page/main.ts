@@ -3,6 +3,7 @@
 import type { ResponseFinding, CheckResponse } from '../check-response.js';
 import { requestCheck } from './request-check.js';
 import { copyText } from './clipboard.js';
+import { loadDraft, saveDraft } from './draft.js';
 import { Editor } from './editor.js';
 import { examples } from './examples.js';
 import { readTextFile, handleDroppedFiles } from './files.js';
@@ -26,6 +27,7 @@ let requestController = new AbortController();
 let findings: readonly ResponseFinding[] = [];
 let fileName = defaultName;
 const editor = new Editor(byId('text', HTMLTextAreaElement), byId('drawn', HTMLElement), () => {
+  saveDraft({ name: fileName, text: editor.text });
   // Cancel the check in flight, because this edit makes the positions of its findings stale.
   requestController.abort();
   clearTimeout(debounceTimer);
@@ -56,8 +58,12 @@ byId('copy', HTMLButtonElement).addEventListener('click', () => {
     byId('copied', HTMLElement).textContent = isCopied ? 'Copied' : 'The browser blocked copying';
   });
 });
-// Check once at startup, because the browser may restore the text when the user navigates back to
-// the page.
+const draft = loadDraft();
+if (draft !== undefined) {
+  fileName = draft.name;
+  editor.setText(draft.text);
+  clearTimeout(debounceTimer);
+}
 void check();
 
 async function loadFile(file: File): Promise<void> {
@@ -72,8 +78,8 @@ async function loadFile(file: File): Promise<void> {
 }
 
 function loadText(newName: string, text: string): void {
-  editor.replace(text);
   fileName = newName;
+  editor.replace(text);
   clearTimeout(debounceTimer);
   void check();
 }

@@ -1,27 +1,30 @@
-// Formats times and durations for display. Does no I/O.
+// Formats times and durations for display. Times are in UTC, like those of `corral logs`, of the
+// log lines' own text and of the Raft trace. Does no I/O.
 export const second = 1_000;
 export const minute = 60 * second;
 export const hour = 60 * minute;
 export const day = 24 * hour;
 
+const dateFormat = new Intl.DateTimeFormat('en', {
+  month: 'short',
+  day: 'numeric',
+  timeZone: 'UTC',
+});
+
 /**
- * Formats a local time as "14:05", "14:05:10" or "14:05:10.250". `step` is the resolution in
+ * Formats a time as "14:05", "14:05:10" or "14:05:10.250". `step` is the resolution in
  * milliseconds. A step of a day or more shows the date instead.
  */
 export function formatClockTime(timestamp: number, step = second): string {
-  const time = new Date(timestamp);
-  const pad = (value: number): string => String(value).padStart(2, '0');
-  if (step >= day) return time.toLocaleDateString('en', { month: 'short', day: 'numeric' });
-  const hours = `${pad(time.getHours())}:${pad(time.getMinutes())}`;
-  if (step >= minute) return hours;
-  const seconds = `${hours}:${pad(time.getSeconds())}`;
-  return step >= second ? seconds : `${seconds}.${String(time.getMilliseconds()).padStart(3, '0')}`;
+  if (step >= day) return dateFormat.format(timestamp);
+  const timeOfDay = new Date(timestamp).toISOString().slice(-13, -1);
+  return timeOfDay.slice(0, step >= minute ? 5 : step >= second ? 8 : undefined);
 }
 
 /** Formats a time of day, preceded by the date if it is not today. */
-export function formatTimestamp(timestamp: number, now: number): string {
-  const isToday = new Date(timestamp).toDateString() === new Date(now).toDateString();
-  return `${isToday ? '' : `${formatClockTime(timestamp, day)}, `}${formatClockTime(timestamp)}`;
+export function formatTimestamp(timestamp: number, now: number, step = second): string {
+  const isToday = Math.floor(timestamp / day) === Math.floor(now / day);
+  return `${isToday ? '' : `${formatClockTime(timestamp, day)}, `}${formatClockTime(timestamp, step)}`;
 }
 
 /** Formats a duration such as "33 ms", "1.4 s", "2 min 5 s", "3 h 20 min" or "5 d 3 h". */

@@ -41,13 +41,12 @@ const tickIntervals = [
 
 type Tick = { readonly x: number; readonly text: string };
 
-/** Returns ticks at round local times, far enough apart for their labels. */
+/** Returns ticks at round times, far enough apart for their labels. */
 export function computeTicks({ from, to }: TimeRange, width: number): readonly Tick[] {
   const labelWidthPx = 90;
   const intervalMin = ((to - from) * labelWidthPx) / width;
   const step = tickIntervals.find((interval) => interval >= intervalMin) ?? 30 * day;
-  const offset = new Date(from).getTimezoneOffset() * minute;
-  const first = Math.ceil((from - offset) / step) * step + offset;
+  const first = Math.ceil(from / step) * step;
   const ticks: Tick[] = [];
   for (let time = first; time <= to; time += step) {
     ticks.push({ x: ((time - from) * width) / (to - from), text: formatClockTime(time, step) });

@@ -9,6 +9,7 @@ import {
 import type { LogBuffer } from '../../../src/page/panels/logs/log-buffer.js';
 
 const time = '2026-01-01T10:20:30.456Z';
+const now = Date.parse(time);
 const logLine = (text: string) => ({ node: 'n1', text, time });
 const allLines = ({ blocks }: LogBuffer) => blocks.flat();
 
@@ -16,7 +17,7 @@ describe('log buffer', () => {
   it('parses structured log lines and escapes other lines as text', () => {
     const text = JSON.stringify({ time, level: 'warn', msg: 'slow disk', ms: 120 });
     const [structured, unstructured] = allLines(
-      appendLines(emptyLogBuffer, [logLine(text), logLine('<b>bold</b>\u001b')]),
+      appendLines(emptyLogBuffer, [logLine(text), logLine('<b>bold</b>\u001b')], now),
     );
 
     const clock = '10:20:30.456';
@@ -31,19 +32,19 @@ describe('log buffer', () => {
 
   it('reuses full blocks when appending, and drops the oldest lines at the limit', () => {
     const batch = Array.from({ length: 250 }, (_, index) => logLine(`line ${index}`));
-    const first = appendLines(emptyLogBuffer, batch);
-    const second = appendLines(first, batch);
+    const first = appendLines(emptyLogBuffer, batch, now);
+    const second = appendLines(first, batch, now);
     expect(second.blocks.slice(0, 2)).toEqual(first.blocks.slice(0, 2));
     expect(second.blocks[0]).toBe(first.blocks[0]);
 
     let lines = second;
-    while (lines.count < 2 * bufferedLinesMax) lines = appendLines(lines, batch);
+    while (lines.count < 2 * bufferedLinesMax) lines = appendLines(lines, batch, now);
     expect(allLines(lines).length).toBeLessThanOrEqual(bufferedLinesMax);
     expect(allLines(lines).at(-1)?.message).toBe('line 249');
   });
 
   it('matches a line that contains all filter terms, ignoring case', () => {
-    const [line] = allLines(appendLines(emptyLogBuffer, [logLine('Lost the Leader')]));
+    const [line] = allLines(appendLines(emptyLogBuffer, [logLine('Lost the Leader')], now));
     const matches = (filter: string) =>
       line !== undefined && matchesFilter(line, parseFilter(filter));
 

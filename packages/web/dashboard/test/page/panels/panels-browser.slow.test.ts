@@ -6,6 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { startDashboard } from '../../../src/index.js';
 import type { RunningDashboard } from '../../../src/index.js';
+import { bufferedLinesMax } from '../../../src/page/panels/logs/log-buffer.js';
 import { FakeSource } from '../../support/fake-source.js';
 import { addStore } from '../../support/fake-store.js';
 
@@ -59,8 +60,8 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     const body = new URLSearchParams({ value });
     expect((await fetch(`${storeUrl}/v2/keys${path}`, { method: 'PUT', body })).ok).toBe(true);
   }
-  function log(node: string, msg: string, level = 'info'): void {
-    const time = new Date().toISOString();
+  function log(node: string, msg: string, level = 'info', loggedAt = Date.now()): void {
+    const time = new Date(loggedAt).toISOString();
     source.logLines.push({ node, time, text: JSON.stringify({ time, level, msg }) });
   }
   const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
@@ -87,6 +88,56 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     await button('n1').click();
     await logLine('won').waitFor({ state: 'detached' });
     await logLine('lost leader').waitFor();
+  });
+
+  it('finds a log line from an earlier day, and shows its date', async () => {
+    log('n1', 'lost leader', 'info', Date.parse('2026-01-02T10:20:30.456Z'));
+    log('n2', 'won the election');
+    await openView('Logs');
+    await logLine('won the election').waitFor();
+    await page.getByRole('searchbox').fill('lost');
+    await logLine('won the election').waitFor({ state: 'detached' });
+
+    expect(await page.getByRole('log').textContent()).toMatch(/^Jan 2, 10:20:30.456 n1 +lost/);
+  });
+
+  it('says which command searches the log lines beyond its limit', async () => {
+    for (let i = 0; i <= bufferedLinesMax; i += 1) log('n1', `line ${i}`);
+    await openView('Logs');
+    await logLine(`line ${bufferedLinesMax}`).waitFor();
+
+    expect(await page.getByRole('main').textContent()).toMatch(
+      /Lines before [\d:.]+ are not shown or searched.*corral logs -n fake --unit etcd2.service --grep/,
+    );
+  });
+
+  it('shows the timeline and the logs in the same time zone, and names it', async () => {
+    source.now = Date.now();
+    const timeOfDay = new Date(source.now).toISOString().slice(11, 19);
+    source.emit({ kind: 'rollout', text: 'new code' });
+    log('n1', 'started', 'info', source.now);
+    await page.close();
+    page = await openDashboard({ timezoneId: 'Asia/Kolkata' });
+
+    expect(await page.locator('.event time').textContent()).toContain(timeOfDay);
+    await openView('Logs');
+    expect(await page.locator('.log-line .clock').textContent()).toContain(timeOfDay);
+    expect(await page.getByRole('banner').textContent()).toContain('Times are in UTC');
+  });
+
+  it("keeps the validator's text across views and reloads", async () => {
+    const validator = page.frameLocator('iframe');
+    const editor = validator.getByRole('textbox', { name: 'Cloud-config' });
+    const text = '#cloud-config\nunitz: []';
+    await openView('Cloud-config');
+    await editor.fill(text);
+
+    await openView('Overview');
+    await openView('Cloud-config');
+    await expect.poll(() => editor.inputValue()).toBe(text);
+    await page.reload();
+    await validator.getByRole('button', { name: 'unrecognized key "unitz"' }).waitFor();
+    expect(await editor.inputValue()).toBe(text);
   });
 
   it('shows the application without fleet, and names a restart loop as text', async () => {

@@ -76,9 +76,7 @@ export function LineList({ lines, filter, isConnected }: LineListProps) {
 
   function getEmptyMessage(): string {
     if (terms.length > 0 && lines.value.count > 0) return 'No lines contain all of these words.';
-    return isConnected
-      ? 'No log lines in the last ten minutes. New lines will appear here.'
-      : 'Waiting for the logs.';
+    return isConnected ? 'No log lines yet. New lines will appear here.' : 'Waiting for the logs.';
   }
 }
 

@@ -2,11 +2,12 @@
 // that each block is rendered only once. Does no I/O.
 import type { LogLine } from '@corral/cluster';
 import { escapeControls, splitLogLine } from '@corral/kit/page';
+import { formatTimestamp } from '../../format/time.js';
 
 export type DisplayLine = {
   readonly id: number;
   readonly node: string;
-  /** The time of day at which the line was logged, formatted for display. */
+  /** When the line was logged, formatted for display. Empty if that is unknown. */
   readonly clock: string;
   /** `info` if the program did not log a level. */
   readonly level: string;
@@ -26,8 +27,12 @@ export const emptyLogBuffer: LogBuffer = { blocks: [], count: 0 };
 export const bufferedLinesMax = 3_000;
 const blockSize = 100;
 
-export function appendLines({ blocks, count }: LogBuffer, added: readonly LogLine[]): LogBuffer {
-  const newLines = added.map((line, index) => toDisplayLine(line, count + index + 1));
+export function appendLines(
+  { blocks, count }: LogBuffer,
+  added: readonly LogLine[],
+  now: number,
+): LogBuffer {
+  const newLines = added.map((line, index) => toDisplayLine(line, count + index + 1, now));
   const lastBlock = blocks.at(-1) ?? [];
   const fullBlocks = lastBlock.length === blockSize ? blocks : blocks.slice(0, -1);
   const tail = lastBlock.length === blockSize ? newLines : [...lastBlock, ...newLines];
@@ -78,9 +83,9 @@ export function parseFilter(filter: string): readonly string[] {
     .filter((term) => term !== '');
 }
 
-function toDisplayLine({ node, text, time }: LogLine, id: number): DisplayLine {
-  const parts = splitLogLine(text);
-  if (parts !== undefined) return { id, node, ...parts };
-  const clock = time.replace(/^.*T|Z$/g, '');
-  return { id, node, clock, level: 'info', message: escapeControls(text), facts: '' };
+function toDisplayLine({ node, text, time }: LogLine, id: number, now: number): DisplayLine {
+  const parts = splitLogLine(text) ?? { level: 'info', message: escapeControls(text), facts: '' };
+  const timestamp = Date.parse(time);
+  const clock = Number.isNaN(timestamp) ? '' : formatTimestamp(timestamp, now, 1);
+  return { id, node, ...parts, clock };
 }

@@ -1,8 +1,12 @@
 // The logs panel, which shows formatted live log lines of all or selected nodes.
+import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import type { ReadonlySignal, Signal } from '@preact/signals';
 import { Button, ErrorMessage } from '../../common/components.js';
 import { clusterState } from '../../common/state.js';
+import { formatCorralCommand } from '../corral-command.js';
+import { bufferedLinesMax } from './log-buffer.js';
+import type { LogBuffer } from './log-buffer.js';
 import { useLogs } from './use-logs.js';
 import { LineList } from './line-list.js';
 
@@ -42,8 +46,23 @@ export function LogsPanel() {
         </Button>
       </div>
       <ErrorMessage error={streamError.value} />
+      <LimitNotice lines={lines} unit={unit.value} />
       <LineList lines={lines} filter={filter} isConnected={streamError.value === null} />
     </div>
+  );
+}
+
+type LimitNoticeProps = { readonly lines: ReadonlySignal<LogBuffer>; readonly unit: string };
+
+function LimitNotice({ lines, unit }: LimitNoticeProps) {
+  const { blocks, count } = lines.value;
+  if (count < bufferedLinesMax) return null;
+  return (
+    <p class="aside">
+      Lines before {blocks[0]?.[0]?.clock || 'these'} are not shown or searched. To search all
+      lines, run{' '}
+      <code>{formatCorralCommand('logs', `--unit ${shellQuote(unit)} --grep TEXT`)}</code>
+    </p>
   );
 }
 

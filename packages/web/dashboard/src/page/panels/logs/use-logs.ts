@@ -10,7 +10,6 @@ import type { LogBuffer } from './log-buffer.js';
 
 /** Parsing more lines in one animation frame would block the browser. */
 const linesPerFrame = 500;
-const historyMs = 10 * 60_000;
 
 type LogSelection = {
   /** Empty means all nodes. */
@@ -27,8 +26,8 @@ type LogStream = {
 };
 
 /**
- * Streams the logs, starting ten minutes back. Changing the nodes or the unit restarts the stream
- * and unpauses it.
+ * Streams the logs, starting with as many earlier lines as the buffer holds. Changing the nodes or
+ * the unit restarts the stream and unpauses it.
  */
 export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>): LogStream {
   const lines = useSignal(emptyLogBuffer);
@@ -47,7 +46,7 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
       pending = pending.slice(-bufferedLinesMax);
       pendingCount.value = isPaused.peek() ? pending.length : 0;
       if (isPaused.peek()) return;
-      nextLines = appendLines(nextLines, pending.slice(0, linesPerFrame));
+      nextLines = appendLines(nextLines, pending.slice(0, linesPerFrame), browserClock.wallTime());
       pending = pending.slice(linesPerFrame);
       // Render only after the backlog is parsed, since only its last lines are visible anyway.
       if (pending.length > 0) scheduleFlush();
@@ -63,13 +62,7 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
     // new connection resends.
     let resumeAfter: ReadonlyMap<string, string> = new Map();
     const getPath = (): string => {
-      const since = new Date(browserClock.wallTime() - historyMs).toISOString();
-      const query = new URLSearchParams({
-        unit,
-        since,
-        tail: String(bufferedLinesMax),
-        follow: '1',
-      });
+      const query = new URLSearchParams({ unit, tail: String(bufferedLinesMax), follow: '1' });
       for (const name of nodeList.split(' ')) if (name !== '') query.append('node', name);
       return `api/v1/logs?${query.toString()}`;
     };
