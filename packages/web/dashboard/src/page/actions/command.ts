@@ -10,10 +10,11 @@ import {
   parameterTypes,
 } from '@corral/check/faults';
 import type { Fault, LinkFault, NodeFault } from '@corral/check/faults';
-import type { UserAction } from './user-action.js';
+import { formatEtcdctlArgs } from '../panels/keys/change.js';
+import type { RecordedAction } from './steps.js';
 
 /** If the action takes several commands, they are joined with `&&`. */
-export function formatCommand(action: UserAction, cluster: string): string {
+export function formatCommand(action: RecordedAction, cluster: string): string {
   const corral = (...args: readonly string[]): string =>
     `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
   switch (action.kind) {
@@ -29,6 +30,8 @@ export function formatCommand(action: UserAction, cluster: string): string {
       const { id, node } = action.target;
       return corral('fault', 'heal', id === undefined ? (node ?? '--all') : String(id));
     }
+    case 'write':
+      return `${corral('etcdctl')} ${formatEtcdctlArgs(action.change)}`;
     default:
       return action satisfies never;
   }

@@ -20,14 +20,8 @@ type ApiRequest = { readonly path: string; readonly body?: unknown };
 export function toApiRequest(action: UserAction): ApiRequest {
   switch (action.kind) {
     case 'fault':
-      return { path: 'api/v1/faults', body: { spec: action.spec, ...durationField(action) } };
-    case 'isolate': {
-      const links = linksBetween([action.node], action.others);
-      return {
-        path: 'api/v1/faults',
-        body: { spec: { kind: 'cut', links }, ...durationField(action) },
-      };
-    }
+    case 'isolate':
+      return { path: 'api/v1/faults', body: { spec: toFault(action), forMs: action.forMs } };
     case 'act':
       return { path: `api/v1/nodes/${encodeURIComponent(action.node)}/${action.action}` };
     case 'heal':
@@ -37,8 +31,9 @@ export function toApiRequest(action: UserAction): ApiRequest {
   }
 }
 
-function durationField({ forMs }: { readonly forMs?: number | undefined }): {
-  readonly forMs?: number;
-} {
-  return forMs === undefined ? {} : { forMs };
+export function toFault(
+  action: Extract<UserAction, { readonly kind: 'fault' | 'isolate' }>,
+): Fault {
+  if (action.kind === 'fault') return action.spec;
+  return { kind: 'cut', links: linksBetween([action.node], action.others) };
 }

@@ -1,17 +1,20 @@
 // Shows the user's recorded actions as CLI commands, and as a test that replays them.
-import { useSignal } from '@preact/signals';
+import { computed, useSignal } from '@preact/signals';
 import { formatCommand } from '../actions/command.js';
 import { Button, CopyButton } from '../common/components.js';
-import { clusterState } from '../common/state.js';
+import { clusterState, events } from '../common/state.js';
 import { formatClockTime } from '../format/time.js';
-import { toStepContext, steps } from '../actions/steps.js';
+import { steps } from '../actions/steps.js';
+import { addExternalSteps } from './external-steps.js';
 import { testFileName, generateTestFile } from './test-file.js';
+
+const allSteps = computed(() => addExternalSteps(steps.value, events.value));
 
 export function RecordedActions() {
   const showTest = useSignal(false);
   const status = clusterState.value?.status;
   if (status === undefined || steps.value.length === 0) return null;
-  const commands = steps.value.map(({ order: action }) => formatCommand(action, status.name));
+  const commands = allSteps.value.map(({ order: action }) => formatCommand(action, status.name));
   return (
     <section class="card saved" aria-label="Recorded actions">
       <div class="title">
@@ -31,15 +34,13 @@ export function RecordedActions() {
         </Button>
       </div>
       <ol class="steps">
-        {steps.value.map(({ at: timestamp }, index) => (
+        {allSteps.value.map(({ at: timestamp }, index) => (
           <li key={index}>
             <time>{formatClockTime(timestamp)}</time> <code>{commands[index]}</code>
           </li>
         ))}
       </ol>
-      {showTest.value && (
-        <TestFile text={generateTestFile(status, steps.value, toStepContext(status))} />
-      )}
+      {showTest.value && <TestFile text={generateTestFile(status, allSteps.value)} />}
     </section>
   );
 }

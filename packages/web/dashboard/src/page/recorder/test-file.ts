@@ -1,44 +1,35 @@
-// Generates a vitest test that replays the user's recorded actions while a workload writes. The
-// test refers to nodes by role instead of by name, since the leader may differ between runs. Does no I/O.
+// Generates a vitest test that replays the user's recorded actions while a workload writes. The test
+// gives the leadership to the member that had it in the recording, so that each fault hits the same
+// roles whoever wins the elections. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
 import {
+  clientEndpoint,
   getAffectedNodes,
-  getMachineEffect,
   getParameterValues,
   getPartitionSides,
 } from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
+import type { Step } from '../actions/steps.js';
 import type { UserAction } from '../actions/user-action.js';
-import { NodeVariables } from './node-variables.js';
-import type { StepContext, Step } from '../actions/steps.js';
+import { ActiveFaults } from './active-faults.js';
+import { generateValueChecks, generateWrite } from './key-writes.js';
 
 export const testFileName = 'by-hand.test.ts';
 
-/** `finalState` is the cluster's state after the last step. */
-export function generateTestFile(
-  status: ClusterStatus,
-  steps: readonly Step[],
-  finalState: StepContext,
-): string {
-  const variables = new NodeVariables(status.nodes);
-  const lines = steps.flatMap((step, index) => {
-    const next = steps[index + 1]?.before ?? finalState;
-    const isHealedLater = steps.some(
-      ({ order: action }) =>
-        action.kind === 'heal' && action.target.id !== undefined && action.target.id === step.fault,
-    );
-    return ['', ...generateStep(step, { steps, variables, next, isHealedLater })];
-  });
-  const timeoutMs = 60_000 + 15_000 * steps.length;
+export function generateTestFile(status: ClusterStatus, steps: readonly Step[]): string {
+  const changes = steps.flatMap(({ order: action }) =>
+    action.kind === 'write' ? [action.change] : [],
+  );
+  const durationsMs = steps.map(({ order: action }) => ('forMs' in action && action.forMs) || 0);
+  const timeoutMs = durationsMs.reduce((sum, forMs) => sum + forMs + 30_000, 60_000);
   const body = [
     'const load = cluster.workload({ seed });',
     'await load.start();',
-    ...lines,
-    '',
-    ...generateCleanup(steps, variables),
+    ...new Replay(status, steps).generate(),
     `await cluster.waitFor.converged({ within: '30s' });`,
     'const history = await load.stop();',
     'expect(history).toHaveLostNoAcknowledgedWrite();',
+    ...generateValueChecks(changes),
   ];
   const options = `{ timeout: ${formatNumberLiteral(timeoutMs)} }`;
   return `// Replays the actions recorded in the dashboard of the cluster "${status.name}" while a workload runs.
@@ -66,112 +57,175 @@ function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus)
   return parts.length === 0 ? '' : `\ntest.override('spec', { ${parts.join(', ')} });\n`;
 }
 
-type ReplayContext = {
-  readonly steps: readonly Step[];
-  readonly variables: NodeVariables;
-  readonly next: StepContext;
-  /** Whether a later step heals this step's fault by its ID. */
-  readonly isHealedLater: boolean;
-};
+/** Healings within this time come from one command, such as `corral fault heal --all`. */
+const concurrentHealingMs = 500;
+const waitForWrites = 'await load.progress(20, 30_000);';
 
-function generateStep(step: Step, context: ReplayContext): readonly string[] {
-  const { variables } = context;
-  const { order: action, before } = step;
-  // Pass no leader for a `heal` or `start` action, so that the generated test does not look up the current
-  // leader. The action must target the same node as the earlier fault.
-  const binding = variables.bind(
-    listAffectedNodes(step),
-    isRecovery(action) ? null : before.leader,
-  );
-  const call = generateCall(step, context);
-  if (call === undefined)
-    return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
-  const assignment =
-    context.isHealedLater && step.fault !== null ? `const fault${step.fault} = ` : '';
-  const leader = before.leader === null ? undefined : variables.getVariable(before.leader);
-  const isLeaderLost = hasDeterministicEffect(action) && context.next.leader !== before.leader;
-  const waits = generateWaits(step, context, isLeaderLost ? leader : undefined);
-  return [...binding, `${assignment}await ${call};`, ...waits];
+class Replay {
+  readonly #steps: readonly Step[];
+  readonly #members: readonly string[];
+  /** Maps each node to its name in the test's cluster, whose nodes are numbered without gaps. */
+  readonly #names: ReadonlyMap<string, string>;
+  readonly #active = new ActiveFaults();
+
+  constructor({ nodes }: ClusterStatus, steps: readonly Step[]) {
+    const listNames = (role: string) =>
+      nodes.filter((node) => node.role === role).map(({ name }) => name);
+    this.#members = listNames('central');
+    this.#names = new Map([
+      ...this.#members.map((name, i) => [name, `n${i + 1}`] as const),
+      ...listNames('worker').map((name, i) => [name, `w${i + 1}`] as const),
+      [clientEndpoint, clientEndpoint],
+    ]);
+    this.#steps = steps;
+  }
+
+  generate(): readonly string[] {
+    const blocks = groupHealings(this.#steps).flatMap((group) => [
+      this.#generateExpiries(group[0].at),
+      this.#generateSteps(group),
+    ]);
+    blocks.push(this.#generateExpiries(Number.MAX_SAFE_INTEGER));
+    const lines = blocks.flatMap((block) => (block.length === 0 ? [] : ['', ...block]));
+    return [...lines, '', ...this.#generateCleanup()];
+  }
+
+  #generateExpiries(time: number): readonly string[] {
+    const waits = this.#active.expire(time).flatMap(({ step, expiresAt }) => {
+      const timeout = formatNumberLiteral(Math.round(expiresAt - step.at) + 30_000);
+      return [
+        `await expect.poll(() => cluster.faults(), { timeout: ${timeout} })`,
+        `  .not.toContainEqual(expect.objectContaining(${this.#formatFaultId(step)}));`,
+      ];
+    });
+    return waits.length === 0 ? [] : [...waits, ...this.#generateWaits()];
+  }
+
+  #generateSteps(group: StepGroup): readonly string[] {
+    const [step] = group;
+    const { order: action } = step;
+    if (action.kind === 'write')
+      return generateWrite(action.change, this.#nameVariable('etcd', step));
+    if (listNodes(action).some((node) => !this.#names.has(node)))
+      return ['// Skipped: a node of this step has left the cluster.'];
+    const call = this.#generateCall(action, group);
+    if (call === undefined)
+      return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
+    const leaderMove = this.#generateLeaderMove(step);
+    for (const concurrentStep of group) this.#active.apply(concurrentStep);
+    const isNamedLater =
+      ('forMs' in action && action.forMs !== undefined) ||
+      this.#steps.some((other) => findHealedId(other) === step.fault);
+    const assignment = isNamedLater ? `const ${this.#nameVariable('fault', step)} = ` : '';
+    return [...leaderMove, `${assignment}await ${call};`, ...this.#generateWaits()];
+  }
+
+  #generateCall(action: UserAction, group: StepGroup): string | undefined {
+    switch (action.kind) {
+      case 'isolate':
+        return `cluster.isolate(${formatArgs(this.#formatName(action.node), action.forMs)})`;
+      case 'act':
+        return `cluster.act(${this.#formatName(action.node)}, '${action.action}')`;
+      case 'fault':
+        return generateFaultCall(action.spec, action.forMs, (node) => this.#formatName(node));
+      case 'heal': {
+        const { id, node } = action.target;
+        if (node !== undefined) return `cluster.heal(${this.#formatName(node)})`;
+        if (id === undefined) return 'cluster.heal()';
+        const faults = group.flatMap((step) => this.#active.find(findHealedId(step) ?? 0) ?? []);
+        if (faults.length === 0) return undefined;
+        return `cluster.heal([${faults.map(({ step }) => this.#formatFaultId(step)).join(', ')}])`;
+      }
+      default:
+        return action satisfies never;
+    }
+  }
+
+  #generateLeaderMove({ order: action, before: { leader } }: Step): readonly string[] {
+    const isRecovery =
+      action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
+    if (isRecovery || leader === null || this.#members.length === 1) return [];
+    if (!this.#active.canMoveLeaderTo(leader, this.#members)) return [];
+    return [`await cluster.moveLeader(${this.#formatName(leader)});`];
+  }
+
+  #generateWaits(): readonly string[] {
+    if (this.#active.list.length + this.#active.stoppedNodes.size === 0)
+      return [`await cluster.waitFor.healthy({ within: '30s' });`, waitForWrites];
+    switch (this.#active.predictQuorum(this.#members)) {
+      case 'kept':
+        return [waitForWrites];
+      case 'lost':
+        return [
+          `await cluster.waitFor.until('the loss of quorum', ({ leader }) =>`,
+          '  leader === null ? true : undefined,',
+          ');',
+        ];
+      case 'unknown':
+        return [
+          'await load.progress(20, 5_000).catch(() => undefined); // The faults may block writes.',
+        ];
+    }
+  }
+
+  #generateCleanup(): readonly string[] {
+    const { list: faults, stoppedNodes } = this.#active;
+    const calls = [
+      ...(faults.length === 0 ? [] : ['cluster.heal()']),
+      ...[...stoppedNodes].map((node) => `cluster.act(${this.#formatName(node)}, 'start')`),
+    ];
+    // The calls run concurrently, because a member that starts waits for a quorum.
+    if (calls.length > 1) return [`await Promise.all([${calls.join(', ')}]);`];
+    return calls.map((call) => `await ${call};`);
+  }
+
+  #formatFaultId(step: Step): string {
+    return `{ id: ${this.#nameVariable('fault', step)}?.id }`;
+  }
+
+  #nameVariable(prefix: string, step: Step): string {
+    return `${prefix}${this.#steps.indexOf(step) + 1}`;
+  }
+
+  #formatName(node: string): string {
+    return `'${this.#names.get(node) ?? node}'`;
+  }
 }
 
-function isRecovery(action: UserAction): boolean {
-  return action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
-}
+type StepGroup = [Step, ...Step[]];
 
 /**
- * Whether the action takes down the same nodes on every run. Faults that only degrade a link or a node can
- * have a different outcome each time.
+ * Puts concurrent healings into one group, and each other step into a group of its own. Healing killed
+ * members one by one would block, because a member that starts waits for a quorum.
  */
-function hasDeterministicEffect(action: UserAction): boolean {
-  if (action.kind === 'isolate') return true;
-  if (action.kind === 'act') return action.action !== 'start';
-  if (action.kind === 'heal') return false;
-  const { spec } = action;
-  return (
-    ('node' in spec && spec.unit === undefined && getMachineEffect(spec) === undefined) ||
-    spec.kind === 'no-leader' ||
-    (spec.kind === 'cut' && getPartitionSides(spec.links).isMutual)
-  );
+function groupHealings(steps: readonly Step[]): readonly StepGroup[] {
+  const groups: StepGroup[] = [];
+  for (const step of steps) {
+    const group = groups.at(-1);
+    const isConcurrent =
+      group !== undefined &&
+      step.at - group[0].at < concurrentHealingMs &&
+      [group[0], step].every((healing) => findHealedId(healing) !== undefined);
+    if (isConcurrent) group.push(step);
+    else groups.push([step]);
+  }
+  return groups;
 }
 
-/** Returns statements that wait for the cluster to react to a step as it did in the recording. */
-function generateWaits(
-  { order: action, before }: Step,
-  { next }: ReplayContext,
-  lostLeader: string | undefined,
-): readonly string[] {
-  if (next.state === 'no-quorum' || next.leader === null) {
-    if (before.state === 'no-quorum' || !hasDeterministicEffect(action)) return [];
-    return [
-      `await cluster.waitFor.until('the loss of quorum', ({ state }) =>`,
-      `  state === 'no-quorum' ? true : undefined,`,
-      ');',
-    ];
-  }
-  return [
-    ...(lostLeader === undefined ? [] : [`await cluster.waitFor.leader({ not: ${lostLeader} });`]),
-    ...(next.state === 'healthy' ? [`await cluster.waitFor.healthy({ within: '30s' });`] : []),
-    'await load.progress(20);',
-  ];
-}
-
-function generateCall(
-  { order: action }: Step,
-  { steps, variables }: ReplayContext,
-): string | undefined {
-  const nameExpression = (node: string): string => variables.nameExpression(node);
-  switch (action.kind) {
-    case 'isolate':
-      return `cluster.isolate(${formatArgs(nameExpression(action.node), action.forMs)})`;
-    case 'act':
-      return `cluster.act(${nameExpression(action.node)}, '${action.action}')`;
-    case 'heal': {
-      const { id, node } = action.target;
-      if (node !== undefined) return `cluster.heal({ node: ${nameExpression(node)} })`;
-      if (id === undefined) return 'cluster.heal()';
-      return steps.some(({ fault }) => fault === id)
-        ? `cluster.heal({ id: fault${id}?.id })`
-        : undefined;
-    }
-    case 'fault':
-      return generateFaultCall(action.spec, action.forMs, nameExpression);
-    default:
-      return action satisfies never;
-  }
+function findHealedId({ order: action }: Step): number | undefined {
+  return action.kind === 'heal' ? action.target.id : undefined;
 }
 
 function generateFaultCall(
   spec: Fault,
   forMs: number | undefined,
-  nameExpression: (node: string) => string,
+  formatName: (node: string) => string,
 ): string {
   const formatGroup = (names: readonly string[]): string =>
-    names.length === 1
-      ? nameExpression(names[0] ?? '')
-      : `[${names.map(nameExpression).join(', ')}]`;
+    names.length === 1 ? formatName(names[0] ?? '') : `[${names.map(formatName).join(', ')}]`;
   if (spec.kind === 'kill' || spec.kind === 'pause') {
     const unit = spec.unit === undefined ? [] : [`unit: ${JSON.stringify(spec.unit)}`];
-    return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs, unit)})`;
+    return `cluster.${spec.kind}(${formatArgs(formatName(spec.node), forMs, unit)})`;
   }
   if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
   const published = 'links' in spec && spec.published === true ? ['published: true'] : [];
@@ -181,10 +235,10 @@ function generateFaultCall(
     return `cluster.partition(${formatArgs(sides, forMs, isMutual ? published : ['oneWay: true', ...published])})`;
   }
   const fields = [`kind: '${spec.kind}'`];
-  if ('node' in spec) fields.push(`node: ${nameExpression(spec.node)}`);
+  if ('node' in spec) fields.push(`node: ${formatName(spec.node)}`);
   if ('links' in spec) {
     const links = spec.links.map(
-      ({ from, to }) => `{ from: ${nameExpression(from)}, to: ${nameExpression(to)} }`,
+      ({ from, to }) => `{ from: ${formatName(from)}, to: ${formatName(to)} }`,
     );
     fields.push(`links: [${links.join(', ')}]`, ...published);
   }
@@ -209,29 +263,7 @@ function formatArgs(
   return [...(firstArg === '' ? [] : [firstArg]), ...optionsArg].join(', ');
 }
 
-function generateCleanup(steps: readonly Step[], variables: NodeVariables): readonly string[] {
-  let unhealed: readonly Step[] = [];
-  const stopped = new Set<string>();
-  for (const step of steps) {
-    const { order: action } = step;
-    if (action.kind === 'heal') {
-      const { id, node } = action.target;
-      unhealed = unhealed.filter(
-        (faultStep) =>
-          (id !== undefined && faultStep.fault !== id) ||
-          (node !== undefined && !listAffectedNodes(faultStep).includes(node)),
-      );
-    } else if (action.kind !== 'act') unhealed = [...unhealed, step];
-    else if (action.action === 'stop') stopped.add(action.node);
-    else stopped.delete(action.node);
-  }
-  return [
-    ...(unhealed.length === 0 ? [] : ['await cluster.heal();']),
-    ...[...stopped].map((node) => `await cluster.act(${variables.nameExpression(node)}, 'start');`),
-  ];
-}
-
-function listAffectedNodes({ order: action }: Step): readonly string[] {
+function listNodes(action: UserAction): readonly string[] {
   switch (action.kind) {
     case 'isolate':
     case 'act':

@@ -1,6 +1,7 @@
 // The v2 key browser: the endpoint, the key tree, and the details of the selected key.
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
+import { startStep } from '../../actions/steps.js';
 import {
   Button,
   CopyableCommand,
@@ -48,8 +49,10 @@ export function V2Keys() {
 
   const applyChange = async (change: Change): Promise<void> => {
     lastChange.value = undefined;
+    const finishStep = startStep({ kind: 'write', change });
     try {
       model.applyResponse(await sendChange(toChangeRequest(change)));
+      finishStep();
     } catch (reason) {
       throw await translateError(reason, change.path);
     }

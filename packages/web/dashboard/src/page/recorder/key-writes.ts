@@ -1,0 +1,42 @@
+// Generates the statements of a test that replay and verify the user's changes to v2 keys. Does no I/O.
+import type { Change } from '../panels/keys/change.js';
+
+/**
+ * `client` is the name for a new variable. The change loses its condition, because the test's store
+ * has other indexes, and lacks the keys that were written outside the page.
+ */
+export function generateWrite(change: Change, client: string): readonly string[] {
+  return [
+    `await using ${client} = await cluster.client({ node: await cluster.waitFor.leader() });`,
+    `await ${client}.keys.${generateCall(change)};`,
+  ];
+}
+
+/** Returns assertions for the values that were not overwritten or deleted, and that cannot expire. */
+export function generateValueChecks(changes: readonly Change[]): readonly string[] {
+  const checks = changes.flatMap((change, index) => {
+    const mayBeGone = changes.some(
+      (other, otherIndex) =>
+        `${change.path}/`.startsWith(`${other.path}/`) && (otherIndex > index || 'ttl' in other),
+    );
+    if (mayBeGone || !('value' in change)) return [];
+    const read = `etcd.keys.get(${JSON.stringify(change.path)}, { quorum: true })`;
+    return [`expect((await ${read}).node.value).toBe(${JSON.stringify(change.value)});`];
+  });
+  return checks.length === 0 ? [] : ['await using etcd = await cluster.client();', ...checks];
+}
+
+function generateCall(change: Change): string {
+  const path = JSON.stringify(change.path);
+  const ttl = 'ttl' in change ? `ttl: ${change.ttl}` : undefined;
+  switch (change.kind) {
+    case 'create':
+    case 'edit':
+      return `set(${path}, ${JSON.stringify(change.value)}${ttl === undefined ? '' : `, { ${ttl} }`})`;
+    case 'create-directory':
+      return `set(${path}, undefined, { dir: true${ttl === undefined ? '' : `, ${ttl}`} })`;
+    case 'delete':
+    case 'delete-directory':
+      return `delete(${path}, { recursive: true }).catch((error) => expect(error.reason).toBe('Key not found'))`;
+  }
+}
