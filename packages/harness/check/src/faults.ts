@@ -311,7 +311,7 @@ export function takesDown(spec: Fault, node: string): boolean {
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
 export function getUnsupportedReason(
-  spec: FaultSpec,
+  spec: Pick<FaultSpec, 'kind'>,
   runtime: 'process' | 'docker',
   store: 'corral' | 'etcd' = 'corral',
 ): string | undefined {

@@ -108,6 +108,43 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await healthBanner('Healthy').waitFor();
   });
 
+  it('keeps the focus on a button that its own action disables', async () => {
+    await node('n2').click();
+    await button('Kill').press('Enter');
+    await page.getByRole('button', { name: 'Kill', exact: true, disabled: true }).waitFor();
+    await page.keyboard.press('Enter');
+
+    expect(await page.locator(':focus').allTextContents()).toEqual(['Kill']);
+    await button('Heal').click();
+    await healthBanner('Healthy').waitFor();
+    expect(source.history.filter(({ kind }) => kind === 'fault')).toHaveLength(1);
+  });
+
+  it.each([
+    ['Heal all', 'Cluster health'],
+    ['Heal: n1 killed', 'Inject and heal faults'],
+  ])('moves the focus from the removed button "%s" to its section', async (name, section) => {
+    await button('Kill the leader').click();
+    await button(name).press('Enter');
+    await button(name).waitFor({ state: 'detached' });
+
+    expect(await page.evaluate(() => document.activeElement?.ariaLabel)).toBe(section);
+  });
+
+  it('offers only the faults that the nodes support', async () => {
+    await node('n2').click();
+    await button('Shift clock').waitFor();
+    source.updateStatus({ etcd: { file: '/usr/bin/etcd', version: '3.5.0' } });
+    await button('Shift clock').waitFor({ state: 'detached' });
+    expect(await button('Cut power').count()).toBe(0);
+    await page.getByLabel('Link from n2 to').selectOption('n3');
+    await button('Slow').waitFor();
+    expect(await button('Drop').count()).toBe(0);
+
+    source.updateStatus({ runtime: 'docker' });
+    await button('Drop').waitFor();
+  });
+
   it('cuts a link that was selected by dragging between two nodes', async () => {
     await node('n2').hover();
     await page.mouse.down();
@@ -135,9 +172,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     const delay = page.getByLabel('ms', { exact: true });
     for (const invalid of ['-1', '']) {
       await delay.fill('100');
-      await button('Slow').and(page.locator(':enabled')).waitFor();
+      await page.getByRole('button', { name: 'Slow', exact: true, disabled: false }).waitFor();
       await delay.fill(invalid);
-      await button('Slow').and(page.locator(':disabled')).waitFor();
+      await page.getByRole('button', { name: 'Slow', exact: true, disabled: true }).waitFor();
     }
     await delay.pressSequentially('90000');
     await button('Slow').click();
@@ -184,7 +221,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await button('Save as a test').click();
 
     const text = await page.locator('.test-file pre').textContent();
-    expect(text).toContain('await cluster.kill(leader.name);');
+    expect(text).toContain("await cluster.kill('n1');");
   });
 
   it('reports a lost connection and resumes when the server is back', async () => {

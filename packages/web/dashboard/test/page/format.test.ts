@@ -1,6 +1,6 @@
 // Tests the dashboard's descriptions of faults, elections and cluster health.
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '@corral/cluster';
-import { linksBetween } from '@corral/check';
+import { linksAmong, linksBetween } from '@corral/check/faults';
 import type { Fault, FaultRecord } from '@corral/check';
 import { describe, expect, it } from 'vitest';
 import { buildHeadline } from '../../src/page/format/condition.js';
@@ -177,7 +177,13 @@ describe('buildHeadline', () => {
       leader: null,
       nodes: withKilledNodes('n2'),
     } as const;
-    expect(headline(noQuorum, [kill(1, 'n2'), cut])).toBe('No quorum: n2 killed, n3 cut off');
+    expect(headline(noQuorum, [kill(1, 'n2'), cut])).toBe(
+      'No quorum: n1 cut off, n2 killed, n3 cut off',
+    );
+    const split = { ...cut, spec: { kind: 'cut', links: linksAmong(['n1', 'n2', 'n3']) } } as const;
+    expect(headline({ ...noQuorum, nodes: healthy.nodes }, [split])).toBe(
+      'No quorum: n1 cut off, n2 cut off, n3 cut off',
+    );
 
     const slow: FaultRecord = {
       id: 3,

@@ -2,7 +2,7 @@
 // in a browser.
 export { alarmAdvice, alarmNames, clearAlarmCommands } from './alarms.js';
 export { reportDisks } from './disks.js';
-export { explainAbsent, nameFlag } from './missing-nodes.js';
+export { countReachable, explainAbsent, explainMissing, nameFlag } from './missing-nodes.js';
 export {
   commitIndexOf,
   currentRole,

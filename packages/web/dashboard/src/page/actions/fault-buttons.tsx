@@ -1,6 +1,6 @@
 // The buttons that inject node and link faults, with inputs for their parameters. The descriptors
 // of the fault kinds define them.
-import { getDescriptor } from '@corral/check/faults';
+import { getDescriptor, getUnsupportedReason } from '@corral/check/faults';
 import type {
   Fault,
   FaultParameter,
@@ -11,6 +11,7 @@ import type {
 } from '@corral/check/faults';
 import { useSignal } from '@preact/signals';
 import { Button } from '../common/components.js';
+import { clusterState } from '../common/state.js';
 import { faultDurationMs } from './duration-select.js';
 import { performAction } from './perform-action.js';
 
@@ -50,9 +51,17 @@ export function FaultRows({ kinds, ...props }: TargetProps & { readonly kinds: r
 }
 
 function listButtons(kinds: readonly Kind[]): readonly ButtonSpec[] {
-  return kinds.flatMap((kind) =>
-    (getDescriptor(kind).buttons ?? []).map((button) => ({ kind, ...button })),
-  );
+  return kinds
+    .filter(isSupported)
+    .flatMap((kind) => (getDescriptor(kind).buttons ?? []).map((button) => ({ kind, ...button })));
+}
+
+function isSupported(kind: Kind): boolean {
+  const { runtime = 'process', etcd } = clusterState.value?.status ?? {};
+  // A container may have a disk of its own, whose faults also reach a real etcd.
+  const mayUseDisk = runtime === 'docker' && kind !== 'clock';
+  const store = etcd === undefined || mayUseDisk ? 'corral' : 'etcd';
+  return getUnsupportedReason({ kind }, runtime, store) === undefined;
 }
 
 function FaultButton({

@@ -20,7 +20,13 @@ type ButtonProps = {
 export function Button({ children, variant = 'plain', ...props }: ButtonProps) {
   const [isBusy, setBusy] = useState(false);
   const isAsync = useRef(false);
+  const element = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    const { current } = element;
+    return () => keepFocusNear(current);
+  }, []);
   const press = async ({ detail: clicks }: MouseEvent): Promise<void> => {
+    if (props.disabled === true) return;
     // Ignore the second click of a double click, or "Kill the leader" could kill the next leader too.
     if (isBusy || (isAsync.current && clicks > 1)) return;
     setBusy(true);
@@ -37,9 +43,12 @@ export function Button({ children, variant = 'plain', ...props }: ButtonProps) {
   };
   return (
     <button
+      ref={element}
       type="button"
       class={`button ${variant}`}
-      disabled={props.disabled}
+      // With the `disabled` attribute, a button such as "Kill" would lose the focus through its own action.
+      aria-disabled={props.disabled}
+      tabIndex={props.disabled === true ? -1 : undefined}
       aria-busy={isBusy}
       aria-label={props.label}
       aria-pressed={props.pressed}
@@ -48,6 +57,18 @@ export function Button({ children, variant = 'plain', ...props }: ButtonProps) {
       {children}
     </button>
   );
+}
+
+/** Call this before `element` is removed. If it has the focus, the closest remaining section gets it. */
+function keepFocusNear(element: HTMLElement | null): void {
+  if (element === null || element !== document.activeElement) return;
+  const containers = [element.closest('section'), element.closest('main')];
+  queueMicrotask(() => {
+    const container = containers.find((candidate) => candidate?.isConnected === true);
+    if (!container || document.activeElement !== document.body) return;
+    if (!container.hasAttribute('tabindex')) container.tabIndex = -1;
+    container.focus({ preventScroll: true });
+  });
 }
 
 /** Tracks an element's width or height. The value is `initial` until the element is rendered. */

@@ -1,8 +1,10 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
 import {
   alarmNames,
+  countReachable,
   describeVerdict,
   explainAbsent,
+  explainMissing,
   hasProblem,
   isCentral,
   isUnchecked,
@@ -39,12 +41,14 @@ export function findNodeConditions(
   { status, faults }: StatusResponse,
   wallTime: number,
 ): ReadonlyMap<string, Condition> {
+  const view = { status, faults, wallTime };
   const absenceReasons = new Map(
-    explainAbsent({ status, faults, wallTime }).map(({ node, why: absenceReason }) => [
-      node,
-      absenceReason,
-    ]),
+    explainAbsent(view).map(({ node, why: absenceReason }) => [node, absenceReason]),
   );
+  const splitReason = [...absenceReasons.values()].find((reason) => reason.startsWith('cut off'));
+  // If no side of a partition has a majority, the largest side is as cut off as the others.
+  if (splitReason !== undefined && !countReachable(view).isEnoughWithSlow)
+    for (const name of explainMissing(view).reachable) absenceReasons.set(name, splitReason);
   return new Map(
     status.nodes.flatMap((node): (readonly [string, Condition])[] => {
       const condition = classifyNode(node, absenceReasons.get(node.name));
