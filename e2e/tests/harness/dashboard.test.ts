@@ -1,7 +1,7 @@
 // Tests the dashboard in a browser against a real cluster. Its buttons must affect the cluster, and
 // the cluster's events must appear on the page.
 import { withNodeImage } from '@corral/cluster/testing';
-import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
+import { browserOptions, findRealEtcds, hasBrowserFor, reportNotTested } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { test } from 'corral/vitest';
@@ -9,6 +9,30 @@ import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
 import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
 import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 import { stableLeader } from '../../support/stable-leader.js';
+
+const hasRealEtcd = findRealEtcds(process.env['PATH'] ?? '').length > 0;
+if (!hasRealEtcd)
+  reportNotTested('the dashboard of a real etcd is not tested here: apt-get install etcd-server');
+
+const applicationConfig = `#cloud-config
+coreos:
+  etcd2:
+    discovery: https://discovery.etcd.io/3f1c9a7be2d04c58a6e1b7d09c4f2e85
+    advertise-client-urls: http://$private_ipv4:2379
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+    listen-client-urls: http://0.0.0.0:2379
+    listen-peer-urls: http://$private_ipv4:2380
+  units:
+    - name: etcd2.service
+      command: start
+    - name: fleet.service
+      command: start
+    - name: db.service
+      command: start
+      content: |
+        [Service]
+        ExecStart=/bin/sleep infinity
+`;
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
@@ -98,6 +122,28 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
         expect(await cluster.resolve(follower.name)).toMatchObject({ removed: true });
       },
     );
+
+    const cloudConfigs = { central: { file: 'application.yaml', text: applicationConfig } };
+
+    test.extend('spec', { runtime, central: 1, cloudConfigs })(
+      "shows the application, fleet's units and the reboot lock",
+      async ({ cluster }) => {
+        const page = await openPage(cluster.pageUrl!);
+        const application = page.getByRole('region', { name: 'Application' });
+        await application.getByRole('row', { name: /^db.service running .* n1$/ }).waitFor();
+
+        await cluster.fleet().start('web.service', '[Service]\nExecStart=/bin/sleep infinity\n');
+        await page.getByRole('link', { name: 'Units' }).click();
+        await page.getByRole('row', { name: 'web.service running active (running)' }).waitFor();
+
+        expect(await cluster.exec('n1', 'locksmithctl lock')).toMatchObject({ code: 0 });
+        await page.getByRole('link', { name: 'Locks' }).click();
+        await page.getByText('1 of 1 reboot slots in use').waitFor();
+        const command = (await page.locator('.command code').textContent())!;
+        expect(await cluster.exec('n1', command.split(' -- ')[1]!)).toMatchObject({ code: 0 });
+        await page.getByText('No machine holds the lock').waitFor();
+      },
+    );
   });
 
   const containerTest = test.extend('spec', { runtime: 'docker', central: 1, failover: 'quick' });
@@ -125,6 +171,31 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
       await sh('rm /var/lib/etcd2/fill');
       await statusBanner(page, 'Healthy').waitFor();
       expect(await sh('etcdctl put a b')).toBe('OK\n');
+    },
+  );
+
+  const etcdTest = test.extend('spec', { runtime: 'process', store: 'etcd' });
+
+  etcdTest.runIf(canBoot('process') && hasRealEtcd)(
+    'shows the failover, the keys and the logs of a real etcd',
+    async ({ cluster }) => {
+      const page = await openPage(cluster.pageUrl!);
+      const leader = await cluster.waitFor.leader();
+      await statusBanner(page, 'Healthy').waitFor();
+      await page.getByRole('button', { name: 'Kill the leader' }).click();
+      const { name } = await cluster.waitFor.leader({ not: leader });
+      await eventLogEntry(page, `${name} became leader, term`).first().waitFor();
+
+      await using etcd = await cluster.etcd3({ node: name });
+      await etcd.put('color', 'red');
+      await page.getByRole('link', { name: 'Keys' }).click();
+      await page.getByRole('listbox', { name: 'Keys' }).selectOption({ label: 'color' });
+      await page.getByRole('region', { name: 'Value' }).getByText('red').waitFor();
+
+      await page.getByRole('link', { name: 'Logs' }).click();
+      await page.getByRole('searchbox').fill(`${name} became leader`);
+      const line = page.locator('.log-line', { hasText: 'became leader' }).last();
+      expect(await line.textContent()).toMatch(/\d\d:\d\d:\d\d\.\d{3} n\d/);
     },
   );
 

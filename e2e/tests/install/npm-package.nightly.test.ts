@@ -5,7 +5,8 @@ import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promis
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { hasDocker } from '@corral/cluster/testing';
-import { reportNotTested } from '@corral/kit/testing';
+import { browserOptions, hasBrowserFor, reportNotTested } from '@corral/kit/testing';
+import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';
 import { runOnOldNodeVersions } from './support/old-node-versions.js';
@@ -129,6 +130,36 @@ it('the npm package works in a project that installs it', async () => {
     stderr: 'Error: open none.db: no such file or directory\n',
   });
 }, 400_000);
+
+it.skipIf(!hasBrowserFor('the dashboard of the npm package'))(
+  'the dashboard saves a test that passes in the project',
+  async () => {
+    await using tempDir = await createTempDir();
+    const { project } = await installPackage(tempDir.path);
+    const execOptions = createExecOptions(tempDir.path, project);
+    const corral = (...args: string[]) => run('node_modules/.bin/corral', args, execOptions);
+    await corral('up', '--runtime', 'process', '--workers', '0');
+    try {
+      await using browser = await chromium.launch(browserOptions);
+      const page = await browser.newPage();
+      await page.goto(`${(await corral('open')).stdout.trim()}#cloud-config`);
+      const validator = page.frameLocator('iframe');
+      await validator.getByRole('textbox').fill('#cloud-config\nunitz: []');
+      await validator.getByRole('button', { name: 'unrecognized key "unitz"' }).waitFor();
+
+      await page.getByRole('link', { name: 'Overview' }).click();
+      await page.getByRole('button', { name: 'Kill the leader' }).click();
+      await page.getByRole('button', { name: 'Save as a test' }).click();
+      const text = (await page.locator('.test-file pre').textContent())!;
+      await writeFile(join(project, 'by-hand.test.ts'), text);
+    } finally {
+      await corral('down');
+    }
+
+    const { stdout } = await run('node_modules/.bin/vitest', ['run'], execOptions);
+    expect(stdout).toContain('1 passed');
+  },
+);
 
 it.each(vitestDirs)(
   'the types, fixtures and reproduce commands work with %s',
