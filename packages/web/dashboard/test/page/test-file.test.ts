@@ -49,7 +49,7 @@ it('gives the leadership to the recorded leader before each fault, unless a cut 
       const fault1 = await cluster.kill('n1');
       await load.progress(20, 30_000);
 
-      await cluster.heal([{ id: fault1?.id }]);
+      await cluster.heal({ id: fault1?.id });
       await cluster.waitFor.healthy({ within: '30s' });
       await load.progress(20, 30_000);
 
@@ -67,6 +67,9 @@ it('gives the leadership to the recorded leader before each fault, unless a cut 
       );
 
       await cluster.heal();
+      await cluster.waitFor.healthy({ within: '30s' });
+      await load.progress(20, 30_000);
+
       await cluster.waitFor.converged({ within: '30s' });
       const history = await load.stop();
       expect(history).toHaveLostNoAcknowledgedWrite();
@@ -113,7 +116,13 @@ it('waits for the expiry of a fault, and ends the remaining faults and stops', (
         .not.toContainEqual(expect.objectContaining({ id: fault3?.id }));
       await load.progress(20, 30_000);
 
-      await Promise.all([cluster.heal(), cluster.act('w1', 'start')]);
+      await cluster.heal();
+      await load.progress(20, 30_000);
+
+      await cluster.act('w1', 'start');
+      await cluster.waitFor.healthy({ within: '30s' });
+      await load.progress(20, 30_000);
+
       await cluster.waitFor.converged({ within: '30s' });
       const history = await load.stop();
       expect(history).toHaveLostNoAcknowledgedWrite();
@@ -141,7 +150,11 @@ it.each<readonly [string, readonly RecordedAction[], string]>([
     'progress(20, 30_000)',
   ],
 ])('waits for what must follow from %s', (_, actions, wait) => {
-  expect(generateTestFile(status, createSteps(actions)).split('\n\n').at(-2)).toContain(wait);
+  expect(
+    generateTestFile(status, createSteps(actions))
+      .split('\n\n')
+      .at(actions.length + 1),
+  ).toContain(wait);
 });
 
 it('renumbers the nodes of a cluster that has lost one', () => {
@@ -187,7 +200,7 @@ describe('addExternalSteps', () => {
       events.map(([at, data], id) => ({ ...data, at, id })),
     );
 
-  it('adds the healings of one command, which the test then runs concurrently', () => {
+  it('adds healings, which the test runs concurrently until there is a quorum', () => {
     const steps = addEvents(
       [kill('n1'), kill('n2'), kill('n3')],
       [3_500, healed(1)],
@@ -195,7 +208,7 @@ describe('addExternalSteps', () => {
     );
 
     expect(generateTestFile(status, steps)).toContain(
-      'await cluster.heal([{ id: fault1?.id }, { id: fault2?.id }]);',
+      'await Promise.all([cluster.heal({ id: fault1?.id }), cluster.heal({ id: fault2?.id })]);',
     );
   });
 

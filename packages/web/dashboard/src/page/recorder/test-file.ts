@@ -26,6 +26,7 @@ export function generateTestFile(status: ClusterStatus, steps: readonly Step[]):
     'const load = cluster.workload({ seed });',
     'await load.start();',
     ...new Replay(status, steps).generate(),
+    '',
     `await cluster.waitFor.converged({ within: '30s' });`,
     'const history = await load.stop();',
     'expect(history).toHaveLostNoAcknowledgedWrite();',
@@ -57,8 +58,6 @@ function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus)
   return parts.length === 0 ? '' : `\ntest.override('spec', { ${parts.join(', ')} });\n`;
 }
 
-/** Healings within this time come from one command, such as `corral fault heal --all`. */
-const concurrentHealingMs = 500;
 const waitForWrites = 'await load.progress(20, 30_000);';
 
 class Replay {
@@ -67,6 +66,10 @@ class Replay {
   /** Maps each node to its name in the test's cluster, whose nodes are numbered without gaps. */
   readonly #names: ReadonlyMap<string, string>;
   readonly #active = new ActiveFaults();
+  /** The statements so far, in blocks that blank lines separate. */
+  readonly #blocks: (readonly string[])[] = [];
+  /** The calls of the latest recoveries, which are not in `#blocks` yet. */
+  readonly #recoveryCalls: string[] = [];
 
   constructor({ nodes }: ClusterStatus, steps: readonly Step[]) {
     const listNames = (role: string) =>
@@ -81,16 +84,23 @@ class Replay {
   }
 
   generate(): readonly string[] {
-    const blocks = groupHealings(this.#steps).flatMap((group) => [
-      this.#generateExpiries(group[0].at),
-      this.#generateSteps(group),
-    ]);
-    blocks.push(this.#generateExpiries(Number.MAX_SAFE_INTEGER));
-    const lines = blocks.flatMap((block) => (block.length === 0 ? [] : ['', ...block]));
-    return [...lines, '', ...this.#generateCleanup()];
+    for (const step of this.#steps) {
+      this.#addExpiries(step.at);
+      this.#addStep(step);
+    }
+    this.#addExpiries(Number.MAX_SAFE_INTEGER);
+    const { list: faults, stoppedNodes } = this.#active;
+    const finalStep = { before: { leader: null }, fault: null, at: 0 };
+    if (faults.length > 0) this.#addStep({ ...finalStep, order: { kind: 'heal', target: {} } });
+    for (const node of stoppedNodes)
+      this.#addStep({ ...finalStep, order: { kind: 'act', node, action: 'start' } });
+    this.#flushRecoveries();
+    return this.#blocks.flatMap((block) => ['', ...block]);
   }
 
-  #generateExpiries(time: number): readonly string[] {
+  #addExpiries(time: number): void {
+    if (this.#active.list.every(({ expiresAt }) => expiresAt > time)) return;
+    this.#flushRecoveries();
     const waits = this.#active.expire(time).flatMap(({ step, expiresAt }) => {
       const timeout = formatNumberLiteral(Math.round(expiresAt - step.at) + 30_000);
       return [
@@ -98,29 +108,48 @@ class Replay {
         `  .not.toContainEqual(expect.objectContaining(${this.#formatFaultId(step)}));`,
       ];
     });
-    return waits.length === 0 ? [] : [...waits, ...this.#generateWaits()];
+    this.#blocks.push([...waits, ...this.#generateWaits()]);
   }
 
-  #generateSteps(group: StepGroup): readonly string[] {
-    const [step] = group;
+  #addStep(step: Step): void {
+    const { order: action } = step;
+    // Recoveries run concurrently until they restore the quorum, because a real etcd waits for one to start.
+    if (!isRecovery(action) || this.#active.predictQuorum(this.#members) === 'kept')
+      this.#flushRecoveries();
+    const block = this.#generateStep(step);
+    if (block.length > 0) this.#blocks.push(block);
+  }
+
+  #flushRecoveries(): void {
+    const calls = this.#recoveryCalls.splice(0);
+    if (calls.length === 0) return;
+    const call = calls.length === 1 ? calls[0] : `Promise.all([${calls.join(', ')}])`;
+    this.#blocks.push([`await ${call};`, ...this.#generateWaits()]);
+  }
+
+  #generateStep(step: Step): readonly string[] {
     const { order: action } = step;
     if (action.kind === 'write')
       return generateWrite(action.change, this.#nameVariable('etcd', step));
     if (listNodes(action).some((node) => !this.#names.has(node)))
       return ['// Skipped: a node of this step has left the cluster.'];
-    const call = this.#generateCall(action, group);
+    const call = this.#generateCall(action);
     if (call === undefined)
       return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
     const leaderMove = this.#generateLeaderMove(step);
-    for (const concurrentStep of group) this.#active.apply(concurrentStep);
+    this.#active.apply(step);
+    if (isRecovery(action)) {
+      this.#recoveryCalls.push(call);
+      return [];
+    }
     const isNamedLater =
       ('forMs' in action && action.forMs !== undefined) ||
-      this.#steps.some((other) => findHealedId(other) === step.fault);
+      this.#steps.some(({ order }) => order.kind === 'heal' && order.target.id === step.fault);
     const assignment = isNamedLater ? `const ${this.#nameVariable('fault', step)} = ` : '';
     return [...leaderMove, `${assignment}await ${call};`, ...this.#generateWaits()];
   }
 
-  #generateCall(action: UserAction, group: StepGroup): string | undefined {
+  #generateCall(action: UserAction): string | undefined {
     switch (action.kind) {
       case 'isolate':
         return `cluster.isolate(${formatArgs(this.#formatName(action.node), action.forMs)})`;
@@ -132,19 +161,16 @@ class Replay {
         const { id, node } = action.target;
         if (node !== undefined) return `cluster.heal(${this.#formatName(node)})`;
         if (id === undefined) return 'cluster.heal()';
-        const faults = group.flatMap((step) => this.#active.find(findHealedId(step) ?? 0) ?? []);
-        if (faults.length === 0) return undefined;
-        return `cluster.heal([${faults.map(({ step }) => this.#formatFaultId(step)).join(', ')}])`;
+        const fault = this.#active.find(id);
+        return fault && `cluster.heal(${this.#formatFaultId(fault.step)})`;
       }
       default:
         return action satisfies never;
     }
   }
 
-  #generateLeaderMove({ order: action, before: { leader } }: Step): readonly string[] {
-    const isRecovery =
-      action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
-    if (isRecovery || leader === null || this.#members.length === 1) return [];
+  #generateLeaderMove({ before: { leader } }: Step): readonly string[] {
+    if (leader === null || this.#members.length === 1) return [];
     if (!this.#active.canMoveLeaderTo(leader, this.#members)) return [];
     return [`await cluster.moveLeader(${this.#formatName(leader)});`];
   }
@@ -168,17 +194,6 @@ class Replay {
     }
   }
 
-  #generateCleanup(): readonly string[] {
-    const { list: faults, stoppedNodes } = this.#active;
-    const calls = [
-      ...(faults.length === 0 ? [] : ['cluster.heal()']),
-      ...[...stoppedNodes].map((node) => `cluster.act(${this.#formatName(node)}, 'start')`),
-    ];
-    // The calls run concurrently, because a member that starts waits for a quorum.
-    if (calls.length > 1) return [`await Promise.all([${calls.join(', ')}]);`];
-    return calls.map((call) => `await ${call};`);
-  }
-
   #formatFaultId(step: Step): string {
     return `{ id: ${this.#nameVariable('fault', step)}?.id }`;
   }
@@ -192,28 +207,8 @@ class Replay {
   }
 }
 
-type StepGroup = [Step, ...Step[]];
-
-/**
- * Puts concurrent healings into one group, and each other step into a group of its own. Healing killed
- * members one by one would block, because a member that starts waits for a quorum.
- */
-function groupHealings(steps: readonly Step[]): readonly StepGroup[] {
-  const groups: StepGroup[] = [];
-  for (const step of steps) {
-    const group = groups.at(-1);
-    const isConcurrent =
-      group !== undefined &&
-      step.at - group[0].at < concurrentHealingMs &&
-      [group[0], step].every((healing) => findHealedId(healing) !== undefined);
-    if (isConcurrent) group.push(step);
-    else groups.push([step]);
-  }
-  return groups;
-}
-
-function findHealedId({ order: action }: Step): number | undefined {
-  return action.kind === 'heal' ? action.target.id : undefined;
+function isRecovery(action: Step['order']): boolean {
+  return action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
 }
 
 function generateFaultCall(
