@@ -224,6 +224,18 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     expect(text).toContain("await cluster.kill('n1');");
   });
 
+  it('keeps the long lines of a saved test inside their card', async () => {
+    await page.setViewportSize({ width: 500, height: 800 });
+    await button('Kill the leader').click();
+    await button('Save as a test').click();
+    await page.locator('.test-file').waitFor();
+
+    const card = page.getByRole('region', { name: 'Recorded actions' });
+    expect(await card.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(
+      0,
+    );
+  });
+
   it('reports a lost connection and resumes when the server is back', async () => {
     const port = Number(new URL(server.url).port);
     await server.close();
