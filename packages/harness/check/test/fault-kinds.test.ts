@@ -7,7 +7,6 @@ import {
   getUnsupportedReason,
   parameterTypes,
 } from '../src/faults.js';
-import type { Fault } from '../src/faults.js';
 import { parseFault } from '../src/parse-fault.js';
 import { toPlannedSpecs } from './support/planned-faults.js';
 
@@ -39,7 +38,7 @@ it('the table in the docs lists every kind, and where it works', () => {
     faultKinds.map((kind) => [
       kind,
       ...columns.map(([runtime, store]) =>
-        getUnsupportedReason({ kind } as Fault, runtime, store) === undefined
+        getUnsupportedReason({ kind }, runtime, store) === undefined
           ? 'yes'
           : store === 'etcd' && ['disk', 'power-loss', 'corrupt'].includes(kind)
             ? 'with --disk'

@@ -10,7 +10,7 @@ import {
   parameterTypes,
 } from '@corral/check/faults';
 import type { Fault, LinkFault, NodeFault } from '@corral/check/faults';
-import { formatEtcdctlArgs } from '../panels/keys/change.js';
+import { formatEtcdctlArgs } from './key-change.js';
 import type { RecordedAction } from './steps.js';
 
 /** If the action takes several commands, they are joined with `&&`. */

@@ -2,7 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import { browserClock } from '../common/clock.js';
 import { clusterState } from '../common/state.js';
-import type { Change } from '../panels/keys/change.js';
+import type { Change } from './key-change.js';
 import type { UserAction } from './user-action.js';
 
 export type RecordedAction = UserAction | { readonly kind: 'write'; readonly change: Change };

@@ -1,5 +1,5 @@
 // Generates the statements of a test that replay and verify the user's changes to v2 keys. Does no I/O.
-import type { Change } from '../panels/keys/change.js';
+import type { Change } from '../actions/key-change.js';
 
 /**
  * `client` is the name for a new variable. The change loses its condition, because the test's store

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { Button, ErrorMessage } from '../../common/components.js';
 import { browserClock } from '../../common/clock.js';
-import type { Change } from './change.js';
+import type { Change } from '../../actions/key-change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 import type { Key } from './key-tree.js';
 import { formatPreview, restoreLineEndings } from './value-format.js';

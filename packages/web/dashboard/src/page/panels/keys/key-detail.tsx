@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Button, ErrorMessage } from '../../common/components.js';
 import { Property } from '../property.js';
-import type { Change } from './change.js';
+import type { Change } from '../../actions/key-change.js';
 import { EditKey } from './edit-key.js';
 import type { Key } from './key-tree.js';
 import { Countdown, focusTree } from './tree-view.js';

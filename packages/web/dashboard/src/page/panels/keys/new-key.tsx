@@ -1,7 +1,7 @@
 // The form that creates a key or directory. It never overwrites an existing one.
 import { useSignal } from '@preact/signals';
 import { ErrorMessage } from '../../common/components.js';
-import type { Change } from './change.js';
+import type { Change } from '../../actions/key-change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 
 type NewKeyProps = {

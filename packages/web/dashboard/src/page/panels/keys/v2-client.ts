@@ -1,7 +1,7 @@
 // The key browser's v2 API client. The dashboard server proxies its requests to a member.
 import { ApiError, clusterGoneError } from '../../common/api.js';
 import type { ErrorResponse } from '../../../server/api-types.js';
-import type { ChangeRequest } from './change.js';
+import type { ChangeRequest } from '../../actions/key-change.js';
 import type { StoreEvent, StoreNode } from './key-tree.js';
 
 type ReadResult = {

@@ -1,8 +1,8 @@
 // Tests the conversion of a key change to a v2 request and to etcdctl arguments.
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { toChangeRequest, formatEtcdctlArgs } from '../../../src/page/panels/keys/change.js';
-import type { Change } from '../../../src/page/panels/keys/change.js';
+import { toChangeRequest, formatEtcdctlArgs } from '../../src/page/actions/key-change.js';
+import type { Change } from '../../src/page/actions/key-change.js';
 
 function splitWithShell(commandLine: string): readonly string[] {
   const script = `for word in ${commandLine}; do printf '%s\\0' "$word"; done`;
