@@ -7,17 +7,18 @@ const summary =
   'your own service, and "corral try" finds bugs in etcd clients and Kubernetes operators.';
 
 const gettingStarted = `Getting started:
-  Boot a cluster, kill its leader, and remove the cluster:
+  Boot a cluster, see a key survive the leader's death, and remove the cluster:
     corral up
+    corral etcdctl put hello world
     corral fault kill leader
+    corral etcdctl get hello
     corral down
   Change a component and roll it out to a running cluster (in a Corral clone):
-    corral dev kv-raft --watch
-  Run failover tests, on a running cluster or end to end (in a Corral clone):
-    corral check run
+    corral dev kv-raft
+  Run the failover tests (in a Corral clone):
     npx nx e2e -- failover
-  Find the faults that break your own service, which corral.yaml describes:
-    corral check run --client 'node client.js'
+  Find the faults that break your own service, from its Compose file:
+    corral check run --compose compose.yaml --probe http://web:8080/orders
   Inject faults into the tests of your etcd application or Kubernetes operator:
     corral try -- go test ./...
     corral try --kubernetes -- go test ./controllers/...`;

@@ -100,12 +100,26 @@ it('describes Corral in --help as package.json and the README do, with a command
     readFileSync(new URL(`../../../../${name}`, import.meta.url), 'utf8');
   const { description } = JSON.parse(read('package.json')) as { readonly description: string };
   const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
+  const readme = read('README.md').replace(/\s+/g, ' ');
 
   expect(text).toContain(description);
-  expect(read('README.md').replace(/\s+/g, ' ').toLowerCase()).toContain(description.toLowerCase());
-  expect(text).toMatch(
-    /Getting started:.* corral up .* corral dev .* -- failover .* --client .* corral try -- /,
+  expect(readme.toLowerCase()).toContain(description.toLowerCase());
+  const firstSteps = new RegExp(
+    [
+      'corral up',
+      'etcdctl put hello world',
+      'fault kill leader',
+      'etcdctl get hello',
+      'dev kv-raft',
+      'nx e2e -- failover',
+      'corral check run --compose compose.yaml --probe http://web:8080/orders',
+      'corral try -- ',
+    ]
+      .map((step) => RegExp.escape(step))
+      .join('.*?'),
   );
+  expect(text).toMatch(firstSteps);
+  expect(readme).toMatch(firstSteps);
 });
 
 it('starts --help with "Getting started", and lists every command under a use', async () => {
