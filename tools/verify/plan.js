@@ -25,8 +25,8 @@ import { listPackageDirs, root } from '../build/package-dirs.js';
 const simulator = 'packages/testing/sim/bin/corral-sim.js';
 
 /**
- * The seeds start at 1, so a busy machine tests as much as an idle one. In the README of corral-mutants, few
- * bugs need more than 150 seeds. A seed of `v3` takes several times as long.
+ * The seeds start at 1, so a busy machine tests as much as an idle one. Few of the bugs of corral-mutants
+ * need more than 150 seeds. A seed of `v3` takes several times as long.
  * Four failover files run side by side, so a fifth adds much more time than the fourth.
  *
  * @type {readonly Rule[]}

@@ -29,9 +29,11 @@ if (parsed.kind === 'command') {
       : await runLiveCommand(parsed.command, liveContext);
   process.exitCode = abortController.signal.aborted ? 130 : exitCode;
 } else if (parsed.kind === 'list') {
-  const lines = parsed.selected.map(
-    (bug) => `${('rule' in bug ? bug.rule : '-').padEnd(3)} ${bug.name.padEnd(27)} ${bug.does}\n`,
-  );
+  const lines = parsed.selected.map((bug) => {
+    const { rule, seenIn } = 'rule' in bug ? bug : { rule: '-', seenIn: undefined };
+    const origin = seenIn === undefined ? '' : `; seen in ${seenIn}`;
+    return `${rule.padEnd(3)} ${bug.name.padEnd(27)} ${bug.does}${origin}\n`;
+  });
   // Use a single write. `| head` closes the pipe, and a later write would fail with EPIPE.
   process.stdout.write(lines.join(''));
 } else if (parsed.kind === 'help') {

@@ -1,10 +1,9 @@
-// Checks that the catalog of planted bugs matches the sources and the README.
-import { existsSync, readFileSync } from 'node:fs';
+// Checks that the catalog of planted bugs matches the sources.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { stackBugs } from '../src/catalog/stack.js';
 import { parseCommand } from '../src/command/args.js';
-import { parseRows, updateTable } from '../src/command/table.js';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
 import { assertPlantable, repoRoot } from '../src/trial/plant.js';
@@ -42,18 +41,6 @@ describe('mutant catalog', () => {
     ];
 
     expect(allRules.filter((rule) => !rules.has(rule))).toEqual([]);
-  });
-
-  it("has a row in the README's results table for every mutant", () => {
-    const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
-
-    expect([...parseRows(readme).keys()]).toEqual(mutants.map(({ name }) => name));
-  });
-
-  it('leaves the README unchanged when `--update` has no new results', async () => {
-    const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
-
-    expect(await updateTable(readme, [], mutants)).toBe(readme);
   });
 
   it('lists all mutants, or those of one rule, with `--list`', () => {

@@ -54,7 +54,7 @@ describe('--against', () => {
     ['stack', '"stack" needs --against suite'],
     ['--against check stack', '"stack" needs --against suite'],
     ['none', '"none" needs --against'],
-    ['--against suite --update', '--update cannot be used with --against'],
+    ['--against suite --list', '--list cannot be used with --against'],
     ['--against suite --runs 0', '--runs must be an integer of at least 1'],
     ['--against check --tests reads', '--tests needs --against suite'],
     ['--against check --bugs /no/such.json', 'cannot read the bugs in /no/such.json: '],

@@ -13,7 +13,6 @@ export type Command = {
   readonly jobs: number;
   /** The CPU time limit for each mutant. */
   readonly budgetSeconds: number;
-  readonly update: boolean;
   readonly output: 'text' | 'json';
 };
 
@@ -54,10 +53,9 @@ Special names:
   none         With --against: the unmodified code, to count false alarms
 
 Options:
-  --list       List each mutant's rule, name and bug without running it
+  --list       List each mutant's rule, name and bug, and any real system that had that bug
   --jobs J     Number of mutants to run in parallel (default: 1)
   --budget S   CPU time limit for each mutant, in seconds (default: 600)
-  --update     Write the results to the table in packages/testing/mutants/README.md
   -o json      Print the results to stdout as JSON
   -h, --help   Show this help
 
@@ -103,13 +101,13 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
   const { values, positionals } = parseOptions(args);
   if (values.help) return { kind: 'help' };
   if (values.coverage) return { kind: 'coverage', seeds: parseCoverageSeeds(args) };
-  const { output, update, against } = values;
+  const { output, against } = values;
   if (values.fresh && against !== 'check') throw new Error('--fresh needs --against check');
   if (values.seed !== undefined && !values.fresh) throw new Error('--seed needs --fresh');
   const misplacedOption = (
     against === undefined
       ? (['runs', 'bugs', 'tests', 'out'] as const)
-      : (['budget', 'update', 'list'] as const)
+      : (['budget', 'list'] as const)
   ).find((name) => values[name] !== undefined && values[name] !== false);
   if (misplacedOption !== undefined) {
     const rule = against === undefined ? 'needs' : 'cannot be used with';
@@ -132,7 +130,6 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
     selected: selectMutants(positionals, mutants),
     jobs,
     budgetSeconds: parsePositiveInteger('budget', values.budget ?? '600'),
-    update,
     output,
   } as const;
   return { kind: 'command', command };
@@ -145,7 +142,6 @@ function parseOptions(args: readonly string[]) {
     options: {
       jobs: { type: 'string', default: '1' },
       budget: { type: 'string' },
-      update: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       coverage: { type: 'boolean', default: false },
       against: { type: 'string' },

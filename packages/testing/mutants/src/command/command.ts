@@ -1,14 +1,10 @@
 // Runs the selected planted bugs, and prints one line for each and a summary.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { formatSeconds } from '@corral/kit';
-import { mutants } from '../catalog/index.js';
 import type { Bug } from '../catalog/mutant.js';
-import { PlantError, assertPlantable, repoRoot } from '../trial/plant.js';
+import { PlantError, assertPlantable } from '../trial/plant.js';
 import { runSeeds, runTests, runMutant } from '../trial/run-mutant.js';
 import type { RunOptions, Verdict } from '../trial/run-mutant.js';
 import type { Command } from './args.js';
-import { median, updateTable } from './table.js';
 
 export type CommandContext = {
   readonly out: (text: string) => void;
@@ -21,7 +17,7 @@ export type CommandContext = {
 export const exitCodes = { caught: 0, survived: 1, usage: 2, notPlanted: 8, violation: 9 } as const;
 
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
-  const { selected, output, update } = command;
+  const { selected, output } = command;
   const { out, err, signal } = context;
   if (!checkPlantable(selected, err)) return exitCodes.notPlanted;
   const options = { budgetSeconds: command.budgetSeconds, signal };
@@ -39,7 +35,6 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   for (const line of baselineFailures) err(`the unmodified code fails too: ${line}\n`);
   if (output === 'json') out(`${JSON.stringify(verdicts.map(toJson))}\n`);
   if (baselineFailures.length > 0) return exitCodes.violation;
-  if (update) await updateReadme(verdicts);
   return uncaught.length > 0 ? exitCodes.survived : exitCodes.caught;
 }
 
@@ -69,6 +64,10 @@ export async function mapConcurrently<Item, Result>(
   };
   await Promise.all(Array.from({ length: jobs }, runWorker));
   return results.filter((result) => result !== undefined);
+}
+
+export function median(numbers: readonly number[]): number {
+  return numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
 }
 
 /**
@@ -136,9 +135,4 @@ function formatSummary(verdicts: readonly Verdict[]): string {
 function toJson({ mutant, ...verdict }: Verdict): Record<string, unknown> {
   const { name, rule, does: description, judge: checker = 'cluster' } = mutant;
   return { name, rule, does: description, judge: checker, ...verdict };
-}
-
-async function updateReadme(verdicts: readonly Verdict[]): Promise<void> {
-  const path = join(repoRoot, 'packages/testing/mutants/README.md');
-  writeFileSync(path, await updateTable(readFileSync(path, 'utf8'), verdicts, mutants));
 }

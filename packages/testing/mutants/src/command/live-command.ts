@@ -12,9 +12,8 @@ import type { LiveRun } from '../live/run-live.js';
 import type { Environment } from '../live/sandbox.js';
 import { repoRoot } from '../trial/plant.js';
 import type { LiveCommand } from './args.js';
-import { checkPlantable, exitCodes, mapConcurrently } from './command.js';
+import { checkPlantable, exitCodes, mapConcurrently, median } from './command.js';
 import type { CommandContext } from './command.js';
-import { median } from './table.js';
 
 type LiveVerdict = Pick<LiveRun, 'found' | 'message'> & {
   readonly name: string;
