@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Publishes one part of a release. .github/workflows/release.yml calls it for a tag such as v0.5.0:
+# Publishes one part of a release. .github/workflows/release.yml calls it for a tag such as v0.6.0:
 #   publish.sh name       checks that npm will accept the package, before anything is published
 #   publish.sh archives   builds the archives, and creates a GitHub release with them
 #   publish.sh image      builds the cluster image for this host's architecture, and pushes it to ghcr.io
