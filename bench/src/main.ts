@@ -1,6 +1,6 @@
 // The `npm run bench` command.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, release, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -12,10 +12,9 @@ import { showTrace } from './probes/trace.js';
 import { parseOptions, usage, formatUsageError } from './options.js';
 import type { BenchOptions } from './options.js';
 import { buildCommit, resolveCommit } from './build-commit.js';
-import { parseResults, renderJson, renderMarkdown, renderChart, renderTable } from './report.js';
+import { renderJson, renderMarkdown, renderChart, renderTable } from './report.js';
 import type { RunInfo, BenchmarkResult } from './report.js';
 import type { BenchContext, Metric, PerSide } from './harness/benchmark.js';
-import { allBenchmarks } from './benchmarks/all.js';
 import { putCall } from './benchmarks/v3.js';
 import {
   BenchCluster,
@@ -209,17 +208,9 @@ async function main(options: BenchOptions): Promise<number> {
   }
 }
 
-/** Benchmarks that did not run this time keep their previous results. */
-function writeResults(dir: string, newResults: readonly BenchmarkResult[], runInfo: RunInfo): void {
+function writeResults(dir: string, results: readonly BenchmarkResult[], runInfo: RunInfo): void {
   mkdirSync(dir, { recursive: true });
-  const path = join(dir, 'results.json');
-  const previousResults = existsSync(path)
-    ? parseResults(readFileSync(path, 'utf8'), runInfo.sides)
-    : [];
-  const results = allBenchmarks.flatMap(({ id }) => {
-    return [...newResults, ...previousResults].find((result) => result.id === id) ?? [];
-  });
-  writeFileSync(path, renderJson(results, runInfo));
+  writeFileSync(join(dir, 'results.json'), renderJson(results, runInfo));
   writeFileSync(join(dir, 'results.svg'), renderChart(results, runInfo.sides));
   writeFileSync(join(dir, 'results.md'), renderMarkdown(results, runInfo, 'results.svg'));
 }

@@ -34,7 +34,7 @@ ${allBenchmarks.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.des
   --slowest           v3-put only: show where the slowest 1 % of requests wait inside Corral's members
   --trace             v3-put only: print the call stacks of one Put, from socket to socket
   -o json             print one JSON object instead of a table
-  --write DIRECTORY   write results.json, results.md and results.svg there; rows that were not run keep their results
+  --write DIRECTORY   write results.json, results.md and results.svg there
 
 Exit codes: 0 success, 2 usage error, 5 a program is missing, 9 slower than --tolerance allows.
 `;

@@ -1,7 +1,8 @@
 // Detects whether a change made requests more expensive. It compares CPU time, which other
 // processes on the host affect less than throughput. A suspected regression is measured again with
 // twice as many rounds, and only that result counts.
-import { medianRatio } from './report.js';
+import type { Metric } from './harness/benchmark.js';
+import { median } from './harness/statistics.js';
 import type { BenchmarkResult } from './report.js';
 
 export function findRegressions(
@@ -17,5 +18,10 @@ export function formatRegression(result: BenchmarkResult): string {
 }
 
 function cpuRatio({ figures }: BenchmarkResult): number {
-  return Math.max(0, ...figures.filter(({ unit }) => unit.startsWith('µs')).map(medianRatio));
+  return Math.max(0, ...figures.filter(({ unit }) => unit.startsWith('µs')).map(pairedRatio));
+}
+
+/** Compares the sides within each round, so that noise which affects both cancels out. */
+function pairedRatio({ values: [corralValues, otherValues] }: Metric): number {
+  return median(corralValues.map((value, i) => value / (otherValues[i] ?? Number.NaN)));
 }

@@ -9,8 +9,6 @@ export type BenchmarkResult = {
   readonly figures: readonly Metric[];
   /** The version of the etcd that Corral was compared with. */
   readonly etcd?: string | undefined;
-  /** The commit that was measured. Set only for results that were loaded from an earlier run. */
-  readonly commit?: string | undefined;
 };
 
 export type RunInfo = {
@@ -38,12 +36,9 @@ const lineHeight = 22;
 const labelWidth = 560;
 const chartRatioMax = 8;
 
-/**
- * Returns the median of the per-round ratios of Corral to the other side. Noise that affects both
- * sides in a round cancels out.
- */
+/** Divides the two medians, so that a reader gets the same ratio from the printed values. */
 export function medianRatio({ values: [corralValues, otherValues] }: Metric): number {
-  return median(corralValues.map((value, i) => value / (otherValues[i] ?? Number.NaN)));
+  return median(corralValues) / median(otherValues);
 }
 
 /** Returns undefined if the metric has no goal. */
@@ -105,11 +100,11 @@ export function renderMarkdown(
 
 ${date}, commit ${commit}. ${host}, load average ${load.toFixed(1)} at the start.
 
-Each round measures both sides, one after the other, after a warm-up. Values are medians over the rounds. The ratio is
-the median of the per-round ratios, so it can differ from the quotient of the two values.
+Each round measures both sides, one after the other, after a warm-up. Values are medians over the rounds, and the ratio is
+their quotient.
 
 ${formatEtcdVersions(results)}${formatRoundCounts(results)}
-${formatEarlierRuns(results, commit)}
+
 ![ratios](${chartFile})
 
 ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
@@ -117,57 +112,21 @@ ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 }
 
 export function renderJson(results: readonly BenchmarkResult[], runInfo: RunInfo): string {
-  const rows = results.map(
-    ({ id, what: description, etcd, figures: metrics, commit = runInfo.commit }) => ({
-      id,
-      what: description,
-      etcd,
-      commit,
-      figures: metrics.map((metric) => ({
-        what: metric.what,
-        unit: metric.unit,
-        ours: metric.values[0],
-        theirs: metric.values[1],
-        ratio: medianRatio(metric),
-        goal: metric.goal,
-        met: isGoalMet(metric),
-      })),
-    }),
-  );
-  return `${JSON.stringify({ schema: 1, ...runInfo, rows }, undefined, 2)}\n`;
-}
-
-/**
- * Parses the output of `renderJson`. Returns no results if the file compared other implementations
- * than `sides`.
- */
-export function parseResults(json: string, sides: PerSide<string>): readonly BenchmarkResult[] {
-  type JsonRow = Omit<BenchmarkResult, 'figures'> & {
-    readonly figures: readonly (Omit<Metric, 'values'> & {
-      readonly ours: readonly (number | null)[];
-      readonly theirs: readonly (number | null)[];
-    })[];
-  };
-  type JsonFile = Pick<RunInfo, 'sides' | 'commit'> & { readonly rows: readonly JsonRow[] };
-  const { sides: savedSides, commit: fileCommit, rows } = JSON.parse(json) as JsonFile;
-  if (savedSides.join() !== sides.join()) return [];
-  return rows.map(({ id, what: description, etcd, figures: metrics, commit = fileCommit }) => ({
+  const rows = results.map(({ id, what: description, etcd, figures: metrics }) => ({
     id,
     what: description,
     etcd,
-    commit,
-    figures: metrics.map((metric) => {
-      const { ours: corralValues, theirs: otherValues, unit, goal } = metric;
-      // JSON stores Infinity as null.
-      const nullToInfinity = (value: number | null): number => value ?? Infinity;
-      return {
-        what: metric.what,
-        unit,
-        values: [corralValues.map(nullToInfinity), otherValues.map(nullToInfinity)],
-        goal,
-      };
-    }),
+    figures: metrics.map((metric) => ({
+      what: metric.what,
+      unit: metric.unit,
+      ours: metric.values[0],
+      theirs: metric.values[1],
+      ratio: medianRatio(metric),
+      goal: metric.goal,
+      met: isGoalMet(metric),
+    })),
   }));
+  return `${JSON.stringify({ schema: 1, ...runInfo, rows }, undefined, 2)}\n`;
 }
 
 /**
@@ -218,7 +177,7 @@ function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
     .join('');
 }
 
-/** The counts can differ, because results may come from different runs. */
+/** The counts can differ, because the long benchmarks run fewer rounds. */
 function formatRoundCounts(results: readonly BenchmarkResult[]): string {
   const countRounds = ({ figures: metrics }: BenchmarkResult): number =>
     metrics[0]?.values[0].length ?? 0;
@@ -229,17 +188,6 @@ function formatRoundCounts(results: readonly BenchmarkResult[]): string {
       return `- ${rounds} ${rounds === 1 ? 'round' : 'rounds'}: ${ids.join(', ')}`;
     })
     .join('\n');
-}
-
-function formatEarlierRuns(results: readonly BenchmarkResult[], current: string): string {
-  const commits = [...new Set(results.map(({ commit }) => commit))];
-  return commits
-    .filter((commit) => commit !== undefined && commit !== current)
-    .map((commit) => {
-      const commitResults = results.filter((result) => result.commit === commit);
-      return `\nFrom an earlier run, at commit ${commit}: ${commitResults.map(({ id }) => id).join(', ')}.\n`;
-    })
-    .join('');
 }
 
 function toTableLines({ what: description, figures: metrics }: BenchmarkResult): TableLine[] {

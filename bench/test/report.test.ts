@@ -4,7 +4,6 @@ import { quantile, formatNumber } from '../src/harness/statistics.js';
 import {
   isGoalMet,
   medianRatio,
-  parseResults,
   renderJson,
   renderMarkdown,
   renderChart,
@@ -38,10 +37,10 @@ const results: readonly BenchmarkResult[] = [
   },
 ];
 
-it('computes the ratio as the median of the per-round ratios', () => {
+it('computes the ratio as the quotient of the two medians', () => {
   const [requests] = results[0]!.figures;
 
-  expect(medianRatio(requests!)).toBe(2.1);
+  expect(medianRatio(requests!)).toBe(2);
 });
 
 it('renders a table with medians, ratios and whether each goal was met', () => {
@@ -49,7 +48,7 @@ it('renders a table with medians, ratios and whether each goal was met', () => {
 
   expect(lines.map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
     'corral | etcd | ratio | goal',
-    'PUT | requests | 20,000 /s | 10,000 | 2.10 | >= 2x | met',
+    'PUT | requests | 20,000 /s | 10,000 | 2.00 | >= 2x | met',
     'p99 | 12.3 ms | 10.0 | 1.23 | <= 1x | missed',
     'CPU | 50.0 µs/request | 90.0 | 0.56',
     'start | time | 149 ms | <= 150 ms | met',
@@ -92,7 +91,7 @@ it('includes the commit, the host and the round counts in the Markdown', () => {
 
   expect(text).toContain('2026-01-02, commit abc1234. Node v20, 2 cores, load average 0.3');
   expect(text).toContain('- 1 round: start\n- 3 rounds: put\n');
-  expect(text).toContain('| PUT | requests | 20,000 /s | 10,000 | 2.10 |\n');
+  expect(text).toContain('| PUT | requests | 20,000 /s | 10,000 | 2.00 |\n');
 });
 
 it('publishes no goals in the Markdown or the chart', () => {
@@ -105,7 +104,7 @@ it('draws a bar for each ratio that has a goal', () => {
   const chart = renderChart(results, ['corral', 'etcd']);
 
   expect(chart.match(/<rect x=/g)).toHaveLength(2);
-  expect(chart).toContain('>2.10x<');
+  expect(chart).toContain('>2.00x<');
   expect(chart).toContain('>0.810x<');
 });
 
@@ -124,16 +123,12 @@ it('`quantile` returns one of the samples instead of interpolating', () => {
   expect([0.5, 0.99].map((q) => quantile([3, 1, 2], q))).toEqual([2, 3]);
 });
 
-it('reads saved results back with the commit that produced them', () => {
-  const parsed = parseResults(renderJson(results, runInfo), runInfo.sides);
+it('writes every value of every round to the JSON', () => {
+  const { rows } = JSON.parse(renderJson(results, runInfo)) as { rows: { figures: unknown[] }[] };
 
-  expect(parsed).toEqual(results.map((result) => ({ ...result, commit: 'abc1234' })));
-  expect(renderMarkdown(parsed, { ...runInfo, commit: 'def5678' }, 'results.svg')).toContain(
-    'From an earlier run, at commit abc1234: put, start.',
-  );
-  expect(renderMarkdown(parsed, runInfo, 'results.svg')).not.toContain('earlier run');
-});
-
-it('ignores saved results that compared Corral with a different server or commit', () => {
-  expect(parseResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
+  expect(rows[0]?.figures[0]).toMatchObject({
+    ours: [20_000, 6_000, 21_000],
+    theirs: [10_000, 2_000, 10_000],
+    ratio: 2,
+  });
 });
