@@ -62,10 +62,11 @@ export class DaemonClient {
     params: DaemonCalls[C]['words'],
     options?: DaemonCallOptions<C>,
   ): Promise<DaemonCalls[C]['answer'] | undefined> {
+    if (!(await this.isRunningOrAdopt())) return undefined;
     try {
       return await this.call(call, params, options);
     } catch (error) {
-      if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
+      if (!hasErrorCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
       await this.waitForExit();
       return (await this.isRunningOrAdopt()) ? this.call(call, params, options) : undefined;
     }

@@ -5,7 +5,7 @@ import { createMemoryCluster } from '../support/memory-cluster.js';
 
 async function createCountedCluster() {
   const { cluster } = await createMemoryCluster();
-  const call = vi.spyOn(DaemonClient.prototype, 'call');
+  const call = vi.spyOn(DaemonClient.prototype, 'callIfRunning');
   return { cluster, countCalls: () => call.mock.calls.length };
 }
 
