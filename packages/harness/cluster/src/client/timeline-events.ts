@@ -52,6 +52,8 @@ export function toTimelineEvents(
         });
       }
       case 'healed':
+        // A link fault lasts until its last link is healed.
+        if (event.isPartial === true && 'links' in event.spec) return [];
         endsByFault.getOrInsert(event.fault, []).push(takeFaultEnd(event, unmatchedHealings));
         return [];
       case 'order':

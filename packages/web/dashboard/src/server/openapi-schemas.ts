@@ -370,7 +370,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
         kind: kind('healed'),
         fault: integer,
         spec: ref('FaultSpec'),
-        'isPartial?': { const: true, description: 'The fault stays active on its other nodes.' },
+        'isPartial?': {
+          const: true,
+          description: 'The fault stays active on its other nodes or links.',
+        },
       }),
       objectSchema({
         kind: kind('order'),

@@ -189,6 +189,23 @@ it('replays the changes to keys, and checks the values that must remain', () => 
   `);
 });
 
+it('deletes a key that had expired before a later change, unless it had got a new TTL', () => {
+  const changes = [
+    { kind: 'create', path: '/a', value: '', ttl: 2 },
+    { kind: 'create', path: '/b', value: '', ttl: 2 },
+    { kind: 'edit', path: '/b', value: '', ttl: 60, index: 1 },
+    { kind: 'create', path: '/a/1', value: '' },
+    { kind: 'create', path: '/a/2', value: '' },
+  ] as const;
+  const steps = createSteps(changes.map((change) => ({ kind: 'write', change })));
+
+  const calls = generateTestFile(status, steps).matchAll(/\.keys\.(set|delete)\("(.*?)"/g);
+
+  expect(Array.from(calls, ([, verb, path]) => `${verb} ${path}`).join(', ')).toBe(
+    'set /a, set /b, delete /a, set /b, set /a/1, set /a/2',
+  );
+});
+
 describe('addExternalSteps', () => {
   const healed = (fault: number) => ({ kind: 'healed', fault, spec: kill('n1').spec }) as const;
   const addEvents = (
@@ -210,6 +227,19 @@ describe('addExternalSteps', () => {
     expect(generateTestFile(status, steps)).toContain(
       'await Promise.all([cluster.heal({ id: fault1?.id }), cluster.heal({ id: fault2?.id })]);',
     );
+  });
+
+  it('adds the healing of one node, if the fault stays on the other links', () => {
+    const cutOff = (nodes: readonly string[]): Fault => ({
+      kind: 'cut',
+      links: linksBetween(['n1'], nodes),
+    });
+    const isolate = { kind: 'fault', spec: cutOff(['n2', 'n3']) } as const;
+    const event = { kind: 'healed', fault: 1, spec: cutOff(['n2']), isPartial: true } as const;
+    const heal = { kind: 'heal', target: { node: 'n2' } } as const;
+
+    expect(addEvents([isolate], [1_500, event]).map(({ order }) => order)).toEqual([isolate, heal]);
+    expect(addEvents([isolate, heal], [2_500, event])).toEqual(createSteps([isolate, heal]));
   });
 
   it('adds the start of a node that was stopped in the page', () => {

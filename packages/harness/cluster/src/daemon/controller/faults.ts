@@ -482,11 +482,13 @@ export class FaultManager {
     const { id, spec } = fault.record;
     if (!('links' in spec)) return;
     const links = spec.links.filter((link) => !involvesNode(node)(link));
+    const healed = { ...spec, links: spec.links.filter(involvesNode(node)) };
     if (links.length === 0) this.#deactivate(id);
-    else narrowFault(fault, { ...spec, links });
-    await this.#applyLinks(
-      this.#affectedLinks({ ...spec, links: spec.links.filter(involvesNode(node)) }),
-    );
+    else if (healed.links.length > 0) {
+      narrowFault(fault, { ...spec, links });
+      this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: healed, isPartial: true });
+    }
+    await this.#applyLinks(this.#affectedLinks(healed));
   }
 
   /** Lists a fault as active again after its healing has failed, so that the healing can be retried. */

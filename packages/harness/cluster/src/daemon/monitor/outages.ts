@@ -1,5 +1,6 @@
 // Finds out when the outage began that an election has ended. Does no I/O.
 import { blockedLinks, takesDown } from '@corral/check/faults';
+import type { Fault } from '@corral/check/faults';
 import { eventEndTime } from '../../model/events/event-times.js';
 import type { ClusterEvent } from '../../model/events/events.js';
 import type { Election } from './elections.js';
@@ -61,9 +62,14 @@ function listImpacts(
   const healings = events
     .filter((event) => event.kind === 'healed')
     .filter((event) => eventEndTime(event) <= period.to - recoveryMs);
+  const separates = (spec: Fault, node: string): boolean =>
+    takesDown(spec, node) ||
+    blockedLinks(spec).some(
+      ({ from, to }) => (from === leader && to === node) || (from === node && to === leader),
+    );
   const isHealed = ({ fault }: FaultEvent, node: string): boolean =>
     healings.some(
-      (event) => event.fault === fault && (event.isPartial !== true || takesDown(event.spec, node)),
+      (event) => event.fault === fault && (event.isPartial !== true || separates(event.spec, node)),
     );
   return events
     .filter((event) => event.kind === 'fault')
@@ -74,12 +80,7 @@ function listImpacts(
       const restartsLeader = spec.kind !== 'pause' && at > period.from;
       if (takesDown(spec, leader) && (restartsLeader || !isHealed(event, leader)))
         return { at, lostMembers: central };
-      const isLost = (name: string): boolean =>
-        spec.kind === 'no-leader' ||
-        takesDown(spec, name) ||
-        blockedLinks(spec).some(
-          ({ from, to }) => (from === leader && to === name) || (from === name && to === leader),
-        );
+      const isLost = (name: string): boolean => spec.kind === 'no-leader' || separates(spec, name);
       return { at, lostMembers: central.filter((name) => isLost(name) && !isHealed(event, name)) };
     })
     .filter(({ at }) => at <= period.to)

@@ -26,8 +26,8 @@ export type ClusterEventData =
       readonly damage?: readonly FileDamage[];
     }
   /**
-   * A fault was healed. With `isPartial`, `spec` names the healed nodes, and the fault stays active on its
-   * other nodes.
+   * A fault was healed. With `isPartial`, `spec` names the healed nodes or links, and the fault stays active
+   * on the others.
    */
   | {
       readonly kind: 'healed';

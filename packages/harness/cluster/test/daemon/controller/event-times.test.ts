@@ -3,8 +3,10 @@
 import { ClusterError, seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
+import { toTimelineEvents } from '../../../src/client/timeline-events.js';
 import { Controller } from '../../../src/daemon/controller/controller.js';
 import { addNode, removeNode } from '../../../src/daemon/controller/scaling.js';
+import type { ClusterEvent } from '../../../src/model/events/events.js';
 import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';
@@ -62,6 +64,25 @@ it('records how long a node takes to start after its fault is healed', async () 
 
   await clock.advance(200);
   expect(controller.healings.list()).toEqual([{ node: 'w1', at: 1_100, until: 1_400 }]);
+});
+
+it('records the healing of some links, while the timeline shows the fault until the last one', async () => {
+  const { controller, clock, events } = await createFixture();
+  const links = ['n2', 'n3'].map((to) => ({ from: 'n1', to }));
+  await controller.inject({ kind: 'cut', links }, 0);
+
+  for (const node of ['n2', 'n3']) {
+    await clock.advance(100);
+    await controller.heal({ node });
+  }
+
+  expect(events.slice(1)).toMatchObject([
+    { kind: 'healed', at: 1_100, spec: { links: [links[0]] }, isPartial: true },
+    { kind: 'healed', at: 1_200, spec: { links: [links[1]] } },
+  ]);
+  expect(toTimelineEvents(events as ClusterEvent[], [], [])).toMatchObject([
+    { at: 1_000, until: 1_200 },
+  ]);
 });
 
 it('records a replaced fault as healed at the moment its replacement starts', async () => {

@@ -51,6 +51,16 @@ describe('the start of an outage', () => {
     expect(findOutageStart(election, [paused, healed], members)).toBe(timestamp(1_020));
   });
 
+  it('does not count the links of a fault that were healed before its other links', () => {
+    const isolated = { ...cutLeaderFrom('n2'), at: timestamp(100) };
+    const spec = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
+    const healed = { kind: 'healed', fault: 1, spec, isPartial: true, id: 2 } as const;
+    const cut = { ...cutLeaderFrom('n3'), fault: 2, at: timestamp(300) };
+    const events = [isolated, { ...healed, at: timestamp(200) }, cut];
+
+    expect(findOutageStart(election, events, members)).toBe(timestamp(1_020));
+  });
+
   it('is the time of the first fault if a second fault is still in the process of replacing it', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const slowTiming = { at: timestamp(1_010), tookMs: 400 };

@@ -1,5 +1,26 @@
 // Generates the statements of a test that replay and verify the user's changes to v2 keys. Does no I/O.
 import type { Change } from '../actions/key-change.js';
+import type { Step } from '../actions/steps.js';
+
+/**
+ * Adds the deletion of each key that had expired by the time of a later change. A test does not wait for that,
+ * so the key could otherwise stand in the way of a directory with the same path.
+ */
+export function addExpiredKeys(steps: readonly Step[]): readonly Step[] {
+  const expiries = new Map<string, number>();
+  return steps.flatMap((step) => {
+    if (step.order.kind !== 'write') return step;
+    const { change } = step.order;
+    const expired = [...expiries].filter(([, at]) => at <= step.at).map(([path]) => path);
+    for (const path of [...expired, change.path]) expiries.delete(path);
+    if ('ttl' in change) expiries.set(change.path, step.at + change.ttl * 1_000);
+    const toDeletion = (path: string): Step => ({
+      ...step,
+      order: { kind: 'write', change: { kind: 'delete-directory', path } },
+    });
+    return [...expired.map(toDeletion), step];
+  });
+}
 
 /**
  * `client` is the name for a new variable. The change loses its condition, because the test's store

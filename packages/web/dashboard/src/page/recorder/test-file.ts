@@ -12,7 +12,7 @@ import type { Fault } from '@corral/check/faults';
 import type { Step } from '../actions/steps.js';
 import type { UserAction } from '../actions/user-action.js';
 import { ActiveFaults } from './active-faults.js';
-import { generateValueChecks, generateWrite } from './key-writes.js';
+import { addExpiredKeys, generateValueChecks, generateWrite } from './key-writes.js';
 
 export const testFileName = 'by-hand.test.ts';
 
@@ -25,7 +25,7 @@ export function generateTestFile(status: ClusterStatus, steps: readonly Step[]):
   const body = [
     'const load = cluster.workload({ seed });',
     'await load.start();',
-    ...new Replay(status, steps).generate(),
+    ...new Replay(status, addExpiredKeys(steps)).generate(),
     '',
     `await cluster.waitFor.converged({ within: '30s' });`,
     'const history = await load.stop();',
