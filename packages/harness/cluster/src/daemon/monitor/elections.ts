@@ -131,13 +131,21 @@ function findLeaderLoss(
   records: readonly LogRecord[],
   { after, win }: { readonly after: number; readonly win: TermStep },
 ): TermStep | undefined {
-  const last = records.findLast(
-    (line) =>
-      line.node === node &&
-      line.at <= win.at &&
-      (line.did === 'lost-leader' || (line.did === 'follows' && line.term < win.term)),
+  const ownRecords = records.filter((line) => line.node === node && line.at <= win.at);
+  const lastFollowIndex = ownRecords.findLastIndex(
+    (line) => line.did === 'follows' && line.term < win.term && !isOutdated(line, records),
   );
-  return last?.did === 'lost-leader' && last.at > after ? last : undefined;
+  return ownRecords
+    .slice(lastFollowIndex + 1)
+    .find((line): line is TermStep => line.did === 'lost-leader' && line.at > after);
+}
+
+/** Whether the leader had already stepped down. A healed link delivers the heartbeats that it has held back. */
+function isOutdated({ about, term, at }: FollowStep, records: readonly LogRecord[]): boolean {
+  return records.some(
+    (line) =>
+      line.did === 'lost-leader' && line.node === about && line.term === term && line.at < at,
+  );
 }
 
 function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {

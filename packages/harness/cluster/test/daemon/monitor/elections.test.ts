@@ -119,6 +119,24 @@ describe('elections in member logs', () => {
     ]);
   });
 
+  it('keeps the first loss if a healed link delivers the heartbeats of a leader that has stepped down', () => {
+    const lost = (ms: number) => logLine(ms, 'lost leader', { term: 2, leader: 'a1' });
+    const lines = [
+      lost(1_700),
+      logLine(6_000, 'leader elected', { term: 2, leader: 'a1', role: 'follower' }),
+      lost(6_010),
+      logLine(7_000, 'leader elected', { term: 3, leader: 'b2', role: 'leader' }),
+    ];
+    const records = [
+      ...parseElectionLog('n1', [lost(2_000)], findName),
+      ...parseElectionLog('n2', lines, findName),
+    ];
+
+    const [election] = findElections(records, { at: timestamp(0), leader: 'n1', term: 2 });
+
+    expect(election?.steps[0]).toMatchObject({ did: 'lost-leader', at: timestamp(1_700) });
+  });
+
   it('parses the log format of etcd 3.4', () => {
     const etcdLogLine = (text: string): string => `2026-01-01 00:00:01.234567 I | raft: ${text}`;
     const steps = parseElectionLog(
