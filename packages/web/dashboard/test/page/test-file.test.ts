@@ -37,6 +37,7 @@ it('gives the leadership to the recorded leader before each fault, unless a cut 
 
   expect(generateTestFile(status, steps)).toMatchInlineSnapshot(`
     "// Replays the actions recorded in the dashboard of the cluster "demo" while a workload runs.
+    // Save it in a project that has installed Corral, or in the directory examples/ of a clone, and run:
     //
     //     npx vitest run by-hand.test.ts
     import { expect, test } from 'corral/vitest';
@@ -88,6 +89,7 @@ it('waits for the expiry of a fault, and ends the remaining faults and stops', (
 
   expect(generateTestFile(createStatus({ central: 3, workers: 1 }), steps)).toMatchInlineSnapshot(`
     "// Replays the actions recorded in the dashboard of the cluster "demo" while a workload runs.
+    // Save it in a project that has installed Corral, or in the directory examples/ of a clone, and run:
     //
     //     npx vitest run by-hand.test.ts
     import { expect, test } from 'corral/vitest';

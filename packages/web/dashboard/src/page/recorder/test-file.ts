@@ -34,6 +34,7 @@ export function generateTestFile(status: ClusterStatus, steps: readonly Step[]):
   ];
   const options = `{ timeout: ${formatNumberLiteral(timeoutMs)} }`;
   return `// Replays the actions recorded in the dashboard of the cluster "${status.name}" while a workload runs.
+// Save it in a project that has installed Corral, or in the directory examples/ of a clone, and run:
 //
 //     npx vitest run ${testFileName}
 import { expect, test } from 'corral/vitest';
