@@ -115,6 +115,27 @@ describe('a project stored by release 24f4c606', () => {
   });
 });
 
+describe('a project with its own proxy stored by release 06fc92a1', () => {
+  it('`corral up` starts its cluster with its keys and that proxy', async () => {
+    const dir = realpathSync(extractReleasedData('06fc92a1', 'project'));
+    const planFile = join(dir, 'home/clusters/kept/plan.json');
+    const plan = readFileSync(planFile, 'utf8');
+    writeFileSync(planFile, plan.replaceAll('/tmp/corral-06fc92a1/project', dir));
+    const proxy = join(dir, 'myapp/proxy.mjs');
+    writeFileSync(proxy, `console.log('the edited proxy runs');\n${readFileSync(proxy, 'utf8')}`);
+    const corral = await createCorralRunner(join(dir, 'home'), 'kept', join(dir, 'myapp'));
+
+    const status: unknown = JSON.parse(await corral('up', '-o', 'json'));
+
+    expect(status).toMatchObject({ name: 'kept', state: 'healthy', replace: { proxy } });
+    expect(await corral('exec', 'w1', '--', 'etcdctl', 'get', '/kept')).toBe('v1\n');
+    await expect
+      .poll(() => corral('logs', 'w1'), { timeout: 30_000 })
+      .toContain('the edited proxy runs');
+    expect(readJson(dir, 'home/clusters/kept/plan.json')).toHaveProperty('allowHostEtcd', true);
+  });
+});
+
 describe.runIf(canBoot('docker'))('disks stored by release 02bd135a', { timeout: 300_000 }, () => {
   useNodeImage();
 
@@ -323,6 +344,12 @@ describe('a schedule with settings stored by release 1746ee59', () => {
   });
 });
 
+testReports('06fc92a1', [
+  ['service', 'lost', 9],
+  ['etcd', 'step', 0],
+  ['compose', 'kept/ip-change', 0],
+]);
+
 const hasCompose = spawnSync('docker', ['compose', 'version']).status === 0;
 if (!hasCompose)
   reportNotTested('the stored Compose clusters are not started: "docker compose" is not installed');
@@ -380,10 +407,10 @@ describe.runIf(hasCompose && canBoot('docker'))(
     useNodeImage();
 
     it('matches its file, keeps and shares the volume, and is removed', async () => {
-      const { home, corral, restoreNodes, restoreSharedVolume, runInContainer } =
+      const { home, corral, restoreNodes, restoreVolume, runInContainer } =
         await extractComposeCluster('0968e5dd');
       await restoreNodes([]);
-      restoreSharedVolume();
+      restoreVolume('data-shared', 'shared.tar');
 
       await corral('up', 'kept', '--no-pull');
       await runInContainer('db', 'echo written later >/var/db/new');
@@ -400,6 +427,62 @@ describe.runIf(hasCompose && canBoot('docker'))(
       await corral('down', 'kept');
 
       expect(listDockerResources(home)).toEqual([]);
+    });
+  },
+);
+
+describe.runIf(hasCompose && canBoot('docker'))(
+  'a Compose project stored by release 06fc92a1',
+  { timeout: 300_000 },
+  () => {
+    useNodeImage();
+
+    it('gets its data from the volumes, and drops unsynced writes to a shared one in a power loss', async () => {
+      const { home, corral, restoreNodes, restoreVolumes, runInContainer } =
+        await extractComposeCluster('06fc92a1');
+      const read = (node: string, files: string) =>
+        runInContainer(node, `for file in ${files}; do read -r line <$file; echo $line; done`);
+      const printLines = 'while read -r line; do echo $line; done </var/db/kept';
+      await restoreNodes([]);
+      restoreVolumes();
+      // `docker system prune` leaves only the volumes of a stopped cluster.
+      docker('rm', ...docker('ps', '-aq', '--filter', `label=io.corral.home=${home}`).split('\n'));
+
+      // `corral up` would reject the moved project, because a shared directory is named after its path.
+      await corral('start', 'kept');
+
+      expect(await corral('etcdctl', '-n', 'kept', 'get', '/kept')).toBe('in a state volume\n');
+      expect(await read('db', '/own/kept /srv/kept')).toBe(
+        'in a volume of one service\nin the layer of the container\n',
+      );
+      expect(await read('web', '/var/db/kept /var/db/initial /site/kept /site/index')).toBe(
+        'in a shared volume\nchanged by db\nin a shared directory\nfrom the host\n',
+      );
+
+      await runInContainer('db', 'echo unsynced >>/var/db/kept');
+      expect(await runInContainer('web', printLines)).toBe('in a shared volume\nunsynced\n');
+      await corral('fault', 'power-loss', 'db', '-n', 'kept');
+      await corral('fault', 'heal', '--all', '-n', 'kept');
+      await corral('start', 'kept');
+
+      expect(await runInContainer('web', printLines)).toBe('in a shared volume\n');
+
+      await corral('down', 'kept');
+
+      expect(listDockerResources(home)).toEqual([]);
+    });
+
+    it("repro.sh of a check with a probe changes the service's address", async () => {
+      const { project } = await extractComposeCluster('06fc92a1');
+
+      const output = await replayCheck(project, 'ip-change');
+
+      const { faults, probes, recovered } = readRecordedVerdict('06fc92a1', 'kept/ip-change');
+      expect(output, output.stderr).toMatchObject({
+        code: 0,
+        verdict: { faults, probes, recovered },
+      });
+      expect(readFaults(join(project, 'replay'))).toEqual(readFaults(join(project, 'ip-change')));
     });
   },
 );

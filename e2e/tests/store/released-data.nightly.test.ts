@@ -47,6 +47,7 @@ it('covers every archive in the corpus', () => {
     '25f0910b',
     '1746ee59',
     '0968e5dd',
+    '06fc92a1',
     ...releases.map(({ name }) => name),
   ];
   const archives = readdirSync(corpusDir).filter((file) => file.endsWith('.tar.gz'));

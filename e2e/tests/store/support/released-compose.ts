@@ -1,8 +1,8 @@
 // Rebuilds the Compose clusters that releases have stored. The corpus lacks their containers, which are too large.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { nodeImageReference } from '@corral/images';
 import { freePorts } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
@@ -13,6 +13,7 @@ import { createCorralRunner, extractReleasedData } from './released-data.js';
 const recordings = {
   '1746ee59': { prefix: '10.213.158.', firstPort: 29_888, portCount: 9 },
   '0968e5dd': { prefix: '10.213.14.', firstPort: 26_432, portCount: 5 },
+  '06fc92a1': { prefix: '10.213.244.', firstPort: 31_952, portCount: 5 },
 };
 const shell = ['/programs/ld.so', '--library-path', '/programs', '/programs/sh', '-ec'];
 
@@ -41,12 +42,15 @@ export async function extractComposeCluster(release: Release) {
       docker('cp', `${dir}/disks/${node}/.`, `${container}:/usr/lib/corral/disk-files`);
     }
   };
-  /** Replaces the content of the shared volume `data`. Its name is spelled out, because it is stored data too. */
-  const restoreSharedVolume = (): void => {
+  /**
+   * Replaces the content of a volume with the stored `archive`. The volume's name is spelled out, because it is
+   * stored data too.
+   */
+  const restoreVolume = (suffix: string, archive: string): void => {
     const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);
-    const volume = `corral-kept-${homeHash}-data-shared`;
+    const volume = `corral-kept-${homeHash}-${suffix}`;
     docker('volume', 'inspect', volume);
-    const script = 'find /shared -mindepth 1 -delete; tar -x --numeric-owner -C /shared';
+    const script = 'find /volume -mindepth 1 -delete; tar -x --numeric-owner -C /volume';
     const args = [
       'run',
       '--rm',
@@ -54,14 +58,19 @@ export async function extractComposeCluster(release: Release) {
       '--network=none',
       '--entrypoint=sh',
       '-v',
-      `${volume}:/shared`,
+      `${volume}:/volume`,
     ];
-    const input = readFileSync(join(dir, 'shared.tar'));
+    const input = readFileSync(join(dir, archive));
     execFileSync('docker', [...args, nodeImageReference(), '-ec', script], { input });
+  };
+  /** Restores each volume that has an archive in the directory `volumes`. */
+  const restoreVolumes = (): void => {
+    for (const file of readdirSync(join(dir, 'volumes')))
+      restoreVolume(basename(file, '.tar'), join('volumes', file));
   };
   const runInContainer = (node: string, script: string): Promise<string> =>
     corral('exec', '-n', 'kept', node, '--', 'docker', 'exec', node, ...shell, script);
-  return { home, project, corral, restoreNodes, restoreSharedVolume, runInContainer };
+  return { home, project, corral, restoreNodes, restoreVolume, restoreVolumes, runInContainer };
 }
 
 /**
@@ -86,7 +95,7 @@ async function relocatePlan(file: string, release: Release, dir: string): Promis
 /** The stored image has no programs. Those of the node image fit the architecture of this host. */
 function copyPrograms(dir: string): void {
   const script = `mkdir /programs; cd /programs
-    cp /bin/sh /bin/sleep $(ldd /bin/sh | grep -o '/[^ ]*') .; mv ld-* ld.so; tar -c .`;
+    cp /bin/sh /bin/sleep /usr/bin/perl $(ldd /usr/bin/perl | grep -o '/[^ ]*') .; mv ld-* ld.so; tar -c .`;
   const args = ['run', '--rm', '--network=none', '--entrypoint=sh', nodeImageReference()];
   const input = execFileSync('docker', [...args, '-ec', script], { maxBuffer: Infinity });
   mkdirSync(dir);

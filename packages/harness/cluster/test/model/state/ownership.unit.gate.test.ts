@@ -14,6 +14,7 @@ const otherHomes: Readonly<Record<string, string>> = {
   '25f0910b.tar.gz': 'fleet',
   '1746ee59.tar.gz': 'compose/home',
   '0968e5dd.tar.gz': 'compose/home',
+  '06fc92a1.tar.gz': 'compose/home',
 };
 
 it.each(archives)('recognizes the cluster in %s while it loses its files', (archive) => {
