@@ -57,6 +57,20 @@ it('builds what the selected tests need first, with any reporter and despite typ
   expect(code).toBe(1);
 });
 
+it('builds the outputs that every selected test needs, if their needs differ', async () => {
+  const tree = await createTree();
+  tree.write(wordFile, `export const word = 'second';\n`);
+  tree.write(
+    'e2e/tests/failover/cli.test.ts',
+    `import 'node:child_process'; import { it } from 'vitest'; it('passes', () => {});`,
+  );
+
+  const { output } = await tree.start([vitest, 'run', '--reporter=verbose', 'failover']).result;
+
+  // Only cli.test.ts needs the library, whose word is the last one.
+  expect(output).toContain('WORDS second second second');
+});
+
 it('reruns the test in watch mode after every save, also after a failed build', async () => {
   const tree = await createTree();
   const child = spawn(process.execPath, [vitest, 'run', 'words', '--watch'], { cwd: tree.dir });
