@@ -14,7 +14,8 @@ const readExample = (file: string): string => readFileSync(join(exampleDir, file
 
 /** The copy of the container's image differs only by a label, and is removed when the test finishes. */
 function createRelabeledImage(container: string): string {
-  const image = `corral/node:e2e-${process.pid}`;
+  // Corral takes any image in the repository corral/node for its own, so other tests could use one there.
+  const image = `corral-test/production:${process.pid}`;
   const tempContainer = docker('create', docker('inspect', '-f', '{{.Image}}', container));
   docker('commit', '--change', `LABEL e2e=${process.pid}`, tempContainer, image);
   docker('rm', tempContainer);

@@ -66,7 +66,7 @@ export class ImageSharer {
       );
     });
     if (storeBytes === undefined || storeBytes <= unusedBytesMax) return;
-    await removeSharedLayers(engine, 'excess', { signal }).catch((error: unknown) => {
+    await removeSharedLayers(engine, 'excess', { signal, nodeImage }).catch((error: unknown) => {
       logger.warn('cannot remove unused image layers', { error: errorMessage(error) });
     });
   }

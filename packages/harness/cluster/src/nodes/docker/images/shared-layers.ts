@@ -1,6 +1,6 @@
 // Lists and removes the images in the layer store. A lease protects an image for as long as its cluster has
 // a network or a node in Docker, so a cluster that is killed or deleted by hand releases its images too.
-import { imageLabel, requestEngine } from '@corral/images';
+import { findNodeImage, imageLabel, requestEngine } from '@corral/images';
 import { engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { clusterLabel, leaseHolderLabel } from '../engine/labels.js';
@@ -37,6 +37,13 @@ type LayerRemoval = {
  */
 type RemovalScope = 'excess' | 'stale' | 'all';
 
+type RemovalOptions = {
+  readonly dryRun?: boolean;
+  readonly signal?: AbortSignal;
+  /** The image for the temporary container that opens the store. */
+  readonly nodeImage?: string;
+};
+
 /** The cluster names by lease holder. */
 type Holders = ReadonlyMap<string, string>;
 
@@ -59,11 +66,11 @@ export async function listSharedLayers(engine: Engine): Promise<SharedLayers | u
 export async function removeSharedLayers(
   engine: Engine,
   scope: RemovalScope,
-  { dryRun = false, signal }: { readonly dryRun?: boolean; readonly signal?: AbortSignal } = {},
+  { dryRun = false, signal, nodeImage: givenImage }: RemovalOptions = {},
 ): Promise<LayerRemoval> {
   const nothing = { freedBytes: 0, removed: [], kept: [] };
   if (!(await hasStore(engine))) return nothing;
-  const nodeImage = await findAnyNodeImage(engine);
+  const nodeImage = givenImage ?? (await findAnyNodeImage(engine));
   // Without a node image, no program can open the store, but no node can be using it either.
   if (nodeImage === undefined) {
     const freedBytes = await measureVolume(engine);
@@ -101,9 +108,14 @@ async function hasStore({ docker }: Engine): Promise<boolean> {
   }
 }
 
-/** Prefers a tagged image of Corral's, because users' images that are derived from one have its label too. */
-async function findAnyNodeImage({ docker }: Engine): Promise<string | undefined> {
-  const images = await docker.listImages({ filters: { label: [`${imageLabel}=node`] } });
+/**
+ * Prefers the image of this build, because the owner of another image cannot remove it while a container uses it.
+ * The next choice is a tagged image of Corral's, because users' images that are derived from one have its label too.
+ */
+async function findAnyNodeImage(engine: Engine): Promise<string | undefined> {
+  const currentImage = await findNodeImage(engine);
+  if (currentImage !== undefined) return currentImage;
+  const images = await engine.docker.listImages({ filters: { label: [`${imageLabel}=node`] } });
   const ownImage = images.find(({ RepoTags: tags }) =>
     tags?.some((tag) => tag.includes('corral/node:')),
   );

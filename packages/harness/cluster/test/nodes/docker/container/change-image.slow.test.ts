@@ -10,7 +10,8 @@ import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const name = `image-${process.pid}`;
-const otherImage = `corral/node:test-${randomUUID().slice(0, 8)}`;
+// Corral takes any image in the repository corral/node for its own, so other tests could use one there.
+const otherImage = `corral-test/change-image:${randomUUID().slice(0, 8)}`;
 
 /**
  * Lists the node's files. It omits the files that each boot rewrites, and the timestamps of the

@@ -6,11 +6,20 @@ import {
   listSharedLayers,
   removeSharedLayers,
 } from '../../../../src/nodes/docker/images/shared-layers.js';
+import type { StoreAccess } from '../../../../src/nodes/docker/images/layer-store.js';
 import type { StoreContents } from '../../../../src/nodes/docker/layer-program/protocol.js';
 
 const runCommand = vi.hoisted(() => vi.fn<(command: string, request: unknown) => StoreContents>());
+const nodeImages = vi.hoisted(() => ({ current: undefined as string | undefined, used: '' }));
 vi.mock('../../../../src/nodes/docker/images/layer-store.js', () => ({
-  withLayerStore: (_access: unknown, use: (run: typeof runCommand) => unknown) => use(runCommand),
+  withLayerStore: ({ nodeImage }: StoreAccess, use: (run: typeof runCommand) => unknown) => {
+    nodeImages.used = nodeImage;
+    return use(runCommand);
+  },
+}));
+vi.mock('@corral/images', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  findNodeImage: () => nodeImages.current,
 }));
 
 /** The host has retagged one image, finds one only by its name, and has rebuilt one. */
@@ -75,6 +84,26 @@ it('lists a cluster as the user of an image while it has a network or a node', a
     [],
   ]);
 });
+
+it.each([
+  ['corral/node:current', 'corral/node:current'],
+  [undefined, 'newest'],
+])(
+  "opens the store with this build's image (%s), or else with another node image",
+  async (current, expected) => {
+    const engine = createEngine();
+    const listImages = () => [{ Id: 'derived' }, { Id: 'newest', RepoTags: ['corral/node:other'] }];
+    Object.assign(engine.docker, { listImages });
+    nodeImages.current = current;
+
+    await listSharedLayers(engine);
+    expect(nodeImages.used).toBe(expected);
+
+    nodeImages.used = '';
+    await removeSharedLayers(engine, 'stale');
+    expect(nodeImages.used).toBe(expected);
+  },
+);
 
 it.each([
   ['excess', false, []],
