@@ -1,5 +1,6 @@
 // Helpers that build the component images for a test suite and list their files.
 import { text } from 'node:stream/consumers';
+import { useImageLock } from '@corral/cluster/testing';
 import { buildImages, removeImages } from '@corral/images';
 import type { Engine, ImageTarget } from '@corral/images';
 import { findEngine } from '@corral/images/engine';
@@ -24,6 +25,7 @@ export function useImages<Target extends ImageTarget>(
 ): (target: Target) => string {
   const references = new Map<ImageTarget, string>();
   const builtReferences: string[] = [];
+  useImageLock();
   beforeAll(async () => {
     // Build one image at a time, so that the earlier ones are still removed if a later build fails.
     for (const target of targets) {

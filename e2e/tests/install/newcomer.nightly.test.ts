@@ -7,6 +7,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { useImageLock } from '@corral/cluster/testing';
 import { findTool } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -67,9 +68,10 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
 });
 
 // This stands in for the README's image build, which the newcomer omits. It runs as the caller.
-it.runIf(canBuildImages)(
-  "builds a working image with a distribution's Node",
-  async () => {
+describe.runIf(canBuildImages)('the image build', () => {
+  useImageLock();
+
+  it("builds a working image with a distribution's Node", async () => {
     const { stdout } = await promisify(execFile)(
       corral,
       ['image', 'build', 'kv-raft', '--no-latest'],
@@ -81,9 +83,8 @@ it.runIf(canBuildImages)(
     if (stdout.includes('built')) onTestFinished(() => void docker('rmi', image));
     expect(docker('run', '--rm', image, '--version')).toMatch(/\d+\.\d+\.\d+/);
     expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v26\./);
-  },
-  300_000,
-);
+  }, 300_000);
+});
 
 // The newcomer has no namespaces, so that only here a node's root must contain Node's libraries.
 it.runIf(distributionNode !== undefined && canImitate)(

@@ -1,4 +1,5 @@
 // Builds images on the imitated Mac, from a local base image, and runs them.
+import { useImageLock } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   baseImageSkipReason,
@@ -11,6 +12,7 @@ import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)(
   'images that are built on macOS',
   () => {
+    useImageLock();
     useBaseImage();
 
     it("boot a node with the base image's Node, and without the host's code caches", async () => {

@@ -2,6 +2,7 @@
 export {
   findContainerSkipReason,
   hasDocker,
+  useImageLock,
   useNodeImage,
   withNodeImage,
 } from '../testing/containers.js';

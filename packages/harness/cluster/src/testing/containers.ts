@@ -1,10 +1,14 @@
 // Decides whether Corral's own tests can boot containers, and builds the node image for those that are
 // selected. The build runs in a hook, so that it has its own timeout. It also precedes any `corral up` of the
 // test, which would otherwise build the image and move the user's tag `latest`.
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
+import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { beforeAll, beforeEach } from 'vitest';
+import { afterAll, beforeAll, beforeEach } from 'vitest';
 import type { RuntimeKind } from '../model/plan/cluster-plan.js';
+import { createProcessLock } from '../model/state/process-lock.js';
 import { findEngineForNodes } from '../nodes/docker/engine/usable-engine.js';
 import { buildNodeImage } from '../nodes/docker/images/node-image.js';
 import { announceImageBuild } from './image-build-notice.js';
@@ -40,6 +44,22 @@ export function withNodeImage(title: string, runtime: RuntimeKind = 'docker'): s
     }, buildTimeoutMs);
   }
   return title;
+}
+
+/**
+ * Runs the current suite only while no other suite on this host has the lock. A suite needs it if it builds and removes
+ * an image such as corral/etcd2, whose tag is the same for all suites. Call it before the suite's other hooks.
+ */
+export function useImageLock(): void {
+  const lock = createProcessLock(join(homedir(), 'test-images'));
+  beforeAll(async () => {
+    await poll(async () => (await lock.tryAcquire()) || undefined, {
+      clock: systemClock,
+      what: 'another suite to remove its images',
+      timeoutMs: buildTimeoutMs,
+    });
+  }, buildTimeoutMs);
+  afterAll(() => lock.release());
 }
 
 async function provideNodeImage(): Promise<void> {

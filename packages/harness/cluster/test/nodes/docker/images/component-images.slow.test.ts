@@ -17,6 +17,7 @@ import { createTar } from '../../../../src/nodes/docker/archive/tar.js';
 import type { ArchiveFile } from '../../../../src/nodes/docker/archive/tar.js';
 import { describeForExport } from '../../../../src/client/export/describe.js';
 import { makePlan } from '../../../../src/model/planner/plan.js';
+import { useImageLock } from '../../../../src/testing/containers.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { detectEngine } from '../detect-containers.js';
 
@@ -77,6 +78,8 @@ async function stopContainer(container: Docker.Container): Promise<number> {
 }
 
 describe.runIf(engine !== undefined)('component images', () => {
+  useImageLock();
+
   let built: readonly BuiltImage[] = [];
   const image = (target: string): string =>
     built.find((candidate) => candidate.target === target)?.reference ?? 'not built';
