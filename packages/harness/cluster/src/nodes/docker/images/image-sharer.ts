@@ -34,7 +34,7 @@ export class ImageSharer {
   /** Never rejects. After a failure, the nodes do not find the image in the store, and get a copy instead. */
   share(image: HostImage, nodeImage: string): Promise<void> {
     return this.#attempts.getOrInsertComputed(image.id, () => {
-      const leased = Promise.withResolvers<void>();
+      const leased: PromiseWithResolvers<void> = Promise.withResolvers();
       const finished = this.#share(image, nodeImage, leased.resolve).catch((error: unknown) => {
         const fields = { image: image.name, error: errorMessage(error) };
         this.#options.logger.warn('cannot share the layers of an image, so nodes copy it', fields);
@@ -60,7 +60,10 @@ export class ImageSharer {
       // The network keeps the lease valid until the first node exists.
       await ensureNetwork();
       const { isStored, storedLayerCount } = await run('lease', { holder, image });
-      if (isStored) return void onLeased();
+      if (isStored) {
+        onLeased();
+        return undefined;
+      }
       return withImageExports(engine, signal, (send) =>
         send(image, storedLayerCount, (archive) => run('fill', image, archive)),
       );

@@ -83,7 +83,7 @@ it('leases each build once, fills the missing ones, and survives a failure', asy
 });
 
 it('lets nodes use a stored image while its container is removed, and closes only after that', async () => {
-  const removal = Promise.withResolvers<void>();
+  const removal: PromiseWithResolvers<void> = Promise.withResolvers();
   fakes.unlock.mockReturnValue(removal.promise);
   fakes.store.mockReturnValue({ isStored: true });
   const options = { engine, key, ensureNetwork: () => Promise.resolve() };

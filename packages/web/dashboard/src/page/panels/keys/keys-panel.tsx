@@ -14,7 +14,7 @@ export function KeysPanel() {
   const api = selectedApi.value ?? (status.etcd === undefined ? 'v2' : 'v3');
   return (
     <>
-      <div class="actions keyspaces" role="group" aria-label="API">
+      <div class="keyspaces" role="group" aria-label="API">
         {(['v2', 'v3'] as const).map((version) => (
           <Button
             key={version}
@@ -24,7 +24,7 @@ export function KeysPanel() {
             {`${version} keyspace`}
           </Button>
         ))}
-        <span class="quiet">
+        <span>
           <code>etcdctl put</code> writes to v3, and <code>etcdctl set</code> to v2.
         </span>
       </div>
