@@ -40,6 +40,16 @@ it('uses one timer for all, until the last is canceled', async () => {
   expect(base.pendingTimers).toBe(0);
 });
 
+it('fires a timer that starts after all earlier ones were canceled', async () => {
+  const { base, startTimer } = setUp();
+  startTimer(tickMs).cancel();
+  const { firedAfterMs } = startTimer(200);
+
+  await base.advance(400);
+
+  expect(firedAfterMs).toEqual([200, 400]);
+});
+
 it('never skips a tick of a timer that has the period of the tick', async () => {
   const { base, startTimer } = setUp();
   startTimer(500);

@@ -97,6 +97,18 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     await finding('unrecognized key "hostnam"').waitFor();
   });
 
+  it('keeps the name and the text of a dropped file across a reload', async () => {
+    const text = '#cloud-config\nhostnme: n1\n';
+    await dropFile('n1.yaml', text);
+    await finding('hostnme').waitFor();
+
+    await page.reload();
+    await finding('hostnme').waitFor();
+
+    expect(await page.locator('#name').textContent()).toBe('n1.yaml');
+    expect(await editor().inputValue()).toBe(text);
+  });
+
   it('loads a long file, and restores the previous text on undo', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
     const longText = `#cloud-config\n${'# a line\n'.repeat(3_000)}#${' '.repeat(90_000)}\nhostnme: n1\n`;

@@ -208,6 +208,17 @@ it('deletes a key that had expired before a later change, unless it had got a ne
   );
 });
 
+it('does not delete a key whose TTL was removed before it expired', () => {
+  const changes = [
+    { kind: 'create', path: '/a', value: '', ttl: 2 },
+    { kind: 'edit', path: '/a', value: '', index: 1 },
+    { kind: 'create', path: '/b', value: '' },
+  ] as const;
+  const steps = createSteps(changes.map((change) => ({ kind: 'write', change })));
+
+  expect(generateTestFile(status, steps)).not.toContain('.keys.delete(');
+});
+
 describe('addExternalSteps', () => {
   const healed = (fault: number) => ({ kind: 'healed', fault, spec: kill('n1').spec }) as const;
   const addEvents = (

@@ -4,6 +4,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';
 
@@ -79,6 +80,22 @@ it.each([
   await clock.advance(3_000);
 
   expect(started).toHaveLength(count);
+});
+
+it('does not delay the progress of a stop for nodes that have already stopped', async () => {
+  const { runtime, controller, clock } = createFixture();
+  for (let i = 1; i <= 8; i += 1) await controller.lifecycle.act(`w${i}`, 'stop');
+  const node = runtime.nodes.get('w9')!;
+  node.slowUnits = ['db.service'];
+  const messages: string[] = [];
+
+  const stopping = controller.lifecycle.act('w9', 'stop', (text) => messages.push(text));
+  await expect.poll(() => node.isStopping).toBe(true);
+  await clock.advance(3_500);
+  node.finishStop(cleanStop);
+  await stopping;
+
+  expect(messages).toEqual(['w9 is waiting for db.service to stop']);
 });
 
 it('counts the nodes that have loaded their images', async () => {

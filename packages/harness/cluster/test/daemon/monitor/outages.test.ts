@@ -61,6 +61,16 @@ describe('the start of an outage', () => {
     expect(findOutageStart(election, events, members)).toBe(timestamp(1_020));
   });
 
+  it('still counts the links of a fault that a partial healing has left cut', () => {
+    const first = { ...cutLeaderFrom('n2', 'n3'), at: timestamp(100) };
+    const spec = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
+    const healed = { kind: 'healed', fault: 1, spec, isPartial: true, id: 2 } as const;
+    const second = { ...cutLeaderFrom('n2'), fault: 2, at: timestamp(300) };
+    const events = [first, { ...healed, at: timestamp(200) }, second];
+
+    expect(findOutageStart(election, events, members)).toBe(timestamp(300));
+  });
+
   it('is the time of the first fault if a second fault is still in the process of replacing it', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const slowTiming = { at: timestamp(1_010), tookMs: 400 };

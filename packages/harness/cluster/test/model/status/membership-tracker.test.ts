@@ -94,6 +94,18 @@ describe("a node's member", () => {
     },
   );
 
+  it('is never looked up in a cached list from a member that reports no applied index', async () => {
+    const tracker = new MembershipTracker(systemClock, v2Adapter);
+    const raftView = { ...raft, applied: 0 };
+    await report(tracker, nodeMembers, { raft: raftView });
+    const url = await startFakeStore({ '/v2/members': { members: withoutN3 } });
+    const n1 = { clientUrls: [url], memberId: 'a1', raft: raftView };
+
+    await refresh(tracker, [n1, unresponsive, unresponsive], { allowCached: true });
+
+    expect(tracker.isRemoved('n3')).toBe(true);
+  });
+
   it('is saved as removed at the next refresh, if the first write of the file failed', async () => {
     const file = join(createTempDir(), 'missing', 'membership.json');
     const tracker = new MembershipTracker(systemClock, v2Adapter, file);

@@ -197,6 +197,17 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     serverWithoutV2.close();
   });
 
+  it('shows that updates are live once the watch has reconnected, even if no key changes', async () => {
+    let isReachable = false;
+    await page.route(/waitIndex=/, (route) => (isReachable ? route.continue() : route.abort()));
+    await page.reload();
+    await page.getByText('disconnected', { exact: true }).waitFor();
+
+    isReachable = true;
+
+    await page.getByText('live', { exact: true }).waitFor();
+  });
+
   it('reloads the tree after missing more events than the store retains', async () => {
     await treeItem('app').click();
     await treeItem('port').click();

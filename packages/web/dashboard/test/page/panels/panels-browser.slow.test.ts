@@ -111,6 +111,16 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     );
   });
 
+  it('names the time of the oldest log line that it has kept', async () => {
+    const start = Date.parse('2026-01-02T10:00:00Z');
+    for (let i = 0; i < bufferedLinesMax; i += 1) log('n1', `line ${i}`, 'info', start + i);
+    await openView('Logs');
+
+    expect(await page.getByText('are not shown or searched').textContent()).toContain(
+      'Lines before Jan 2, 10:00:00.000 ',
+    );
+  });
+
   it('shows the timeline and the logs in the same time zone, and names it', async () => {
     source.now = Date.now();
     const timeOfDay = new Date(source.now).toISOString().slice(11, 19);
