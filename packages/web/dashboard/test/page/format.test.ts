@@ -61,6 +61,16 @@ describe('describeElection', () => {
     );
   });
 
+  it('counts from the end of a cause, as the wait of the writes does', () => {
+    const killed = { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } } as const;
+    const events = [
+      { ...killed, id: 1, at: 970, tookMs: 30 },
+      { ...election, id: 2, at: 1_033 },
+    ];
+
+    expect(describeLast(events)).toContain('lost contact with it after 17 ms');
+  });
+
   it('ignores causes from before the previous election', () => {
     const events = createEvents(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } }],

@@ -93,8 +93,13 @@ function describeLeaderLoss(
   const lostLeader =
     cause !== undefined && describeCause(cause).startsWith(previousLeader) ? 'it' : previousLeader;
   const delayText =
-    cause === undefined ? '' : ` after ${formatDuration(Math.max(0, firstLoss.at - cause.at))}`;
+    cause === undefined ? '' : ` after ${formatDuration(measureDelayMs(cause, firstLoss.at))}`;
   return `${formatList(names)} lost contact with ${lostLeader}${delayText}`;
+}
+
+/** Like an outage, the delay counts from the end of its cause, unless the cause was still in progress. */
+function measureDelayMs({ at, tookMs = 0 }: ClusterEvent, noticedAt: number): number {
+  return Math.max(0, noticedAt - (at + tookMs <= noticedAt ? at + tookMs : at));
 }
 
 /** Describes each candidate and its voters, in the order in which the candidates first campaigned. */
