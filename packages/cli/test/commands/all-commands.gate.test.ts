@@ -244,7 +244,7 @@ describe('commands on a running cluster', () => {
     const { stdout } = await corral('version');
 
     expect((await corral('--version')).stdout).toBe(stdout);
-    expect(stdout).toMatch(/^corral 0\.5\.0 \(etcd 3\.6\.14, etcd2 2\.3\.8, node 2\d\./);
+    expect(stdout).toMatch(/^corral 0\.6\.0 \(etcd 3\.6\.14, etcd2 2\.3\.8, node 2\d\./);
     expect(stdout).toMatch(/, commit [0-9a-f]{12}(-dirty)?\)\n$/);
   });
 });

@@ -18,7 +18,8 @@ async function connectFake(ApiVersion: string, respond: (url: URL) => unknown): 
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '', 'http://engine');
     const version = { Version: '28', ApiVersion, Arch: 'arm64' };
-    response.end(JSON.stringify(url.pathname.endsWith('/version') ? version : respond(url)));
+    const body = url.pathname.endsWith('/version') ? version : respond(url);
+    response.writeHead(body === undefined ? 404 : 200).end(JSON.stringify(body ?? {}));
   });
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -120,6 +121,7 @@ describe("containerd's image store", () => {
 it.each(['1.41', '1.53'])('reads the size of the shared layers from API %s', async (api) => {
   const Items = [{ Name: 'corral-layers', UsageData: { Size: 7 } }];
   const engine = await connectFake(api, ({ pathname, searchParams }) => {
+    if (pathname.includes('/corral/node:')) return undefined;
     if (!pathname.endsWith('/system/df')) return [];
     if (api === '1.41') return { Volumes: Items };
     return { VolumeUsage: searchParams.has('verbose') ? { Items } : {} };
