@@ -11,9 +11,10 @@ import type { RunResult } from '../run-cli.js';
 /** Runs `corral image ls` against a Docker daemon without images, after Node has run `preload`. */
 async function listImages(preload: string, nodeOptions = ''): Promise<RunResult> {
   const home = createTempHome(onTestFinished);
-  const server = createServer((_, response) =>
-    response.writeHead(200, { server: 'Docker/29.0.0', 'api-version': '1.52' }).end('[]'),
-  );
+  const server = createServer(({ url = '' }, response) => {
+    const status = url.includes('/corral/node:') ? 404 : 200;
+    response.writeHead(status, { server: 'Docker/29.0.0', 'api-version': '1.52' }).end('[]');
+  });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   writeFileSync(join(home, 'preload.cjs'), preload);
