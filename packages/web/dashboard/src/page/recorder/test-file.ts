@@ -1,6 +1,6 @@
 // Generates a vitest test that replays the user's recorded actions while a workload writes. The test
 // gives the leadership to the member that had it in the recording, so that each fault hits the same
-// roles whoever wins the elections. Does no I/O.
+// roles regardless of the election results. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
 import {
   clientEndpoint,
