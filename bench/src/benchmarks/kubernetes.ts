@@ -45,6 +45,11 @@ async function runKubernetesBenchmark({
   scale,
   log,
 }: BenchContext): Promise<readonly Metric[]> {
+  // The other side would be bare members, whose traffic no daemon relays, so equal code would look slower.
+  if (sides[1].tree !== undefined) {
+    log('skipped: to compare two versions, run this row in each clone without --against');
+    return [];
+  }
   const programs = findKubernetesPrograms();
   if (programs === undefined) {
     log('skipped: no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
