@@ -5,6 +5,7 @@ import {
   describeInjection,
   formatList,
   describeAction,
+  eventEndTime,
   toSentenceCase,
   formatEventTitle,
 } from '@corral/cluster/events';
@@ -98,8 +99,9 @@ function describeLeaderLoss(
 }
 
 /** Like an outage, the delay counts from the end of its cause, unless the cause was still in progress. */
-function measureDelayMs({ at, tookMs = 0 }: ClusterEvent, noticedAt: number): number {
-  return Math.max(0, noticedAt - (at + tookMs <= noticedAt ? at + tookMs : at));
+function measureDelayMs(cause: ClusterEvent, noticedAt: number): number {
+  const endedAt = eventEndTime(cause);
+  return Math.max(0, noticedAt - (endedAt <= noticedAt ? endedAt : cause.at));
 }
 
 /** Describes each candidate and its voters, in the order in which the candidates first campaigned. */
