@@ -9,13 +9,27 @@
  */
 export function makeRequiresLazy(code) {
   const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
-  return [...code.matchAll(requirePattern)].reduce((result, [line, name, requireCall]) => {
-    const remainingCode = result.replace(line, '');
-    if (new RegExp(`(?<![\\w$.])${name}(?![\\w$.])`).test(remainingCode)) return result;
-    const accessPattern = new RegExp(`(?<![\\w$.])${name}(?=\\.)`, 'g');
-    const lazyDeclaration = `let ${name}; const late_${name} = () => ${name} ??= ${requireCall};\n`;
-    return lazyDeclaration + remainingCode.replace(accessPattern, `(late_${name}())`);
-  }, code);
+  const declarations = [...code.matchAll(requirePattern)];
+  if (declarations.length === 0) return code;
+  // Each pass handles all names together, because a bundle has several megabytes.
+  /** @param {readonly RegExpExecArray[]} matches @param {string} lookahead */
+  const toNamePattern = (matches, lookahead) =>
+    new RegExp(`(?<![\\w$.])(?:${matches.map(([, name]) => name).join('|')})${lookahead}`, 'g');
+  const eagerNames = new Set(
+    code.replace(requirePattern, '').match(toNamePattern(declarations, '(?![\\w$.])')),
+  );
+  const lazy = declarations.filter(([, name = '']) => !eagerNames.has(name));
+  if (lazy.length === 0) return code;
+  const loaders = lazy.map(
+    ([, name, requireCall]) =>
+      `let ${name}; const late_${name} = () => ${name} ??= ${requireCall};\n`,
+  );
+  const body = code
+    .replace(requirePattern, (line, /** @type {string} */ name) =>
+      eagerNames.has(name) ? line : '',
+    )
+    .replace(toNamePattern(lazy, '(?=\\.)'), '(late_$&())');
+  return loaders.toReversed().join('') + body;
 }
 
 /**
