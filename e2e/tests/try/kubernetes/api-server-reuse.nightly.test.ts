@@ -294,7 +294,7 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
 
     expect(record).toMatchObject({
       hasReusedServer: false,
-      changes: undefined,
+      changeSummaries: undefined,
       objectChanges: { kind: 'missing', reason: expect.stringContaining('JSON') as string },
     });
   });
