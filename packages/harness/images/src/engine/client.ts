@@ -12,12 +12,13 @@ import { ClusterError, createHttpsAgent, systemErrorCode, unbracketHost } from '
 import { readDockerCliFile } from './docker-cli-files.js';
 import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 import { loadDockerode } from './load-dockerode.js';
+import { delayCopiesUntilCleanup } from './podman-copies.js';
 
 type ClientFactory = {
   /** Returns a client for the first requests, which rejects with system errors. */
   createProbe(timeoutMs: number): Docker;
   /** Returns a client without a timeout. If its connection fails, it rejects with ClusterError E_NO_DOCKER. */
-  createClient(apiVersion: string): Docker;
+  createClient(apiVersion: string, isPodman: boolean): Docker;
 };
 
 /** Node's types omit `addRequest`, through which each request reaches its agent. */
@@ -45,9 +46,10 @@ export function createClientFactory({ address, settings = {} }: EngineEndpoint):
   const options = { ...unused, protocol: 'http' as const, ...transport, agent };
   return {
     createProbe: (timeout) => new DockerClient({ ...options, timeout }),
-    createClient(apiVersion) {
+    createClient(apiVersion, isPodman) {
       const docker = new DockerClient({ ...options, version: `v${apiVersion}` });
       translateConnectionErrors(docker, address);
+      if (isPodman) delayCopiesUntilCleanup(docker);
       return docker;
     },
   };

@@ -112,7 +112,7 @@ async function connectTo(endpoint: EngineEndpoint): Promise<Engine> {
   if (requestedApiVersion !== apiVersion)
     checkRequestedApiVersion(requestedApiVersion, versions, await queryMinApiVersion(probeClient));
   return {
-    docker: factory.createClient(requestedApiVersion),
+    docker: factory.createClient(requestedApiVersion, isPodman),
     address,
     settings,
     version,
