@@ -7,7 +7,7 @@
 // DATA_DIR is an empty directory for the program's files. warm-up.js runs this script.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +15,8 @@ import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
 import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
 import { encodeCodeCache, readBundle } from '../../packages/kit/dist/programs/bundled.js';
+import { systemClock } from '../../packages/kit/dist/seams/clock.js';
+import { poll } from '../../packages/kit/dist/work/retry.js';
 
 /**
  * The warm-up workload of each program. The process exits when the program or the workload
@@ -56,6 +58,8 @@ users:
     groups:
       - sudo
 `;
+
+const clusterName = 'k';
 
 const [name = '', bundleDir = '', dataDir = ''] = process.argv.slice(2);
 const bundle =
@@ -142,7 +146,6 @@ async function applyConfig() {
 
 /** Runs the most common commands of both APIs against a stub, which sends one response to all of them. */
 async function runKeyCommands() {
-  const { poll, systemClock } = await import('../../packages/kit/dist/index.js');
   const body = JSON.stringify({
     members: [],
     action: 'get',
@@ -212,11 +215,10 @@ async function setMissingControlSocket() {
  * the host's clusters untouched.
  */
 async function runCommands() {
-  const { poll, systemClock } = await import('../../packages/kit/dist/index.js');
-  const { name: cluster } = await createCluster();
+  createCluster();
   Object.assign(process.env, {
     CORRAL_HOME: dataDir,
-    CORRAL_NAME: cluster,
+    CORRAL_NAME: clusterName,
     DOCKER_HOST: `unix://${dataDir}/none`,
   });
   const pendingCode = 10;
@@ -230,19 +232,45 @@ async function runCommands() {
 }
 
 /** The daemon exits on its own, because no client tells it to boot the cluster. */
-async function runDaemon() {
-  run([(await createCluster()).dir, 'up', '1']);
+function runDaemon() {
+  run([createCluster(), 'up', '1']);
 }
 
-async function createCluster() {
-  const { ClusterState } =
-    await import('../../packages/harness/cluster/dist/model/state/cluster-state.js');
-  const { makePlan } = await import('../../packages/harness/cluster/dist/model/planner/plan.js');
-  const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-  const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
-  const state = new ClusterState(dataDir, 'k');
-  state.createPlan(makePlan(spec, planOptions).plan, process.pid);
-  return state;
+/**
+ * Writes the state of a stopped cluster, and returns its directory. The planner would take longer to import than
+ * the whole workload runs, and every release opens this format.
+ */
+function createCluster() {
+  const dir = join(dataDir, 'clusters', clusterName);
+  const node = {
+    name: 'n1',
+    role: 'central',
+    number: 1,
+    address: '127.0.0.1',
+    hostname: 'n1',
+    machineId: 'a'.repeat(32),
+    cloudConfig: { file: 'node.yaml', text: typicalConfig },
+    environment: {},
+    store: {},
+  };
+  const plan = {
+    schema: 1,
+    name: clusterName,
+    runtime: 'process',
+    number: 0,
+    discoveryPort: 0,
+    token: 't',
+    publicTokens: [],
+    size: 1,
+    meeting: { by: 'discovery', url: 'http://127.0.0.1:0/t' },
+    outsideEtcd: 'redirect',
+    nodes: [node],
+    createdAt: '',
+  };
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
+  writeFileSync(join(dir, 'maker'), `${process.pid}\n`);
+  writeFileSync(join(dir, 'plan.json'), JSON.stringify(plan));
+  return dir;
 }
 
 /** @param {readonly string[]} args */
