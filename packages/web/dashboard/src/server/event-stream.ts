@@ -2,6 +2,7 @@
 // stale one, and a stream with too much unsent data is closed. The browser then reconnects and
 // resumes after its last event.
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '@corral/kit';
 import type { FastifyReply } from 'fastify';
 import { toErrorResponse } from './errors.js';
@@ -28,6 +29,8 @@ const keepAliveIntervalMs = 15_000;
 const retryMs = 1_000;
 const queuedMessagesMax = 20_000;
 const queuedLengthMax = 4 * 1024 * 1024;
+/** Messages are joined up to this length, because a write costs more than a short message. */
+const batchLength = 64 * 1024;
 
 /**
  * Streams the messages from `subscribe` until the client disconnects. An error is sent as a final
@@ -122,17 +125,25 @@ class SendQueue {
 
   async *chunks(): AsyncGenerator<string> {
     for (;;) {
-      // This loop also yields chunks that are added while it runs, because a Map iterator visits new entries.
-      for (const [key, text] of this.#chunks) {
-        this.#remove(key);
-        yield text;
-      }
+      while (this.#chunks.size > 0) yield this.#takeBatch();
       if (this.hasEnded) return;
       this.#onDrain();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
+      // The first message of a burst ends the wait, so let the source add the others.
+      await setImmediate();
     }
+  }
+
+  #takeBatch(): string {
+    let batch = '';
+    for (const [key, text] of this.#chunks) {
+      this.#remove(key);
+      batch += text;
+      if (batch.length >= batchLength) break;
+    }
+    return batch;
   }
 
   #push(text: string, key: string | number = (this.#lastKey += 1)): void {
