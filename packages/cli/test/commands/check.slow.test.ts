@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
+// A default check takes about 90 s on an idle machine, and several times as long beside other clusters.
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 120_000 });
 
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });

@@ -91,7 +91,7 @@ function buildImage(version: string, dataBytes = 1024): string {
   return imageIds.at(-1)!;
 }
 
-describe.runIf(await hasDocker())('the shared layers', { timeout: 240_000 }, () => {
+describe.runIf(await hasDocker())('the shared layers', { timeout: 480_000 }, () => {
   useNodeImage();
 
   afterAll(async () => {
