@@ -48,6 +48,7 @@ export const testGroups = [
   // elections in other clusters, and a starved database would replace its leader before a test's fault.
   // The single container needs the host's port 2379, which tests of `corral try` may open. The kernel
   // flushes all disks if other tests write a lot, and a power loss then finds no unsynced data to count.
+  // A check reports a failed recovery as undecided if the host is overloaded.
   {
     name: 'exclusive',
     files: [
@@ -57,6 +58,7 @@ export const testGroups = [
         'harness/{docker-restart,disk-reports}',
       ),
       'examples/{nats,patroni,shop}/*.test.ts',
+      'packages/cli/test/commands/compose-restart.slow.test.ts',
     ],
     ...alone,
     options: { isolate: true },
