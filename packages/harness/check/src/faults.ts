@@ -192,7 +192,7 @@ export const allCheckFaultKinds: readonly CheckFaultKind[] = [
   ...checkNodeFaultKinds.filter(needsMachineControl),
 ];
 
-type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
+type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story', string>>;
 
 /**
  * Returns the display texts of a cluster-wide fault. Falls back to generic texts for an unknown kind, which a
@@ -200,8 +200,7 @@ type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 
  */
 export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
   const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = clusterFaults;
-  const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
-  return textsByKind[kind] ?? { where, mark: kind, title: kind, story, healed };
+  return textsByKind[kind] ?? { where: kind, mark: kind, title: kind, story: `${kind} began` };
 }
 
 export function isNodeKind(kind: unknown): kind is NodeFaultKind {

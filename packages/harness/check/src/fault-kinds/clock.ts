@@ -30,7 +30,6 @@ export const clock: NodeFaultDescriptor<{ readonly offsetMs: number }> = {
   formatLabel: ({ offsetMs }) => `clock ${formatOffset(offsetMs)}`,
   formatInjection: (nodes, { offsetMs }) =>
     `the clock of Corral's programs on ${nodes} was set ${formatOffset(offsetMs)}`,
-  formatHealing: (nodes) => `the clock fault of ${nodes} is healed`,
 };
 
 function formatOffset(offsetMs: number): string {

@@ -52,11 +52,6 @@ export type NodeFaultDescriptor<P = unknown> = Descriptor<P> & {
   machineRule?(values: P): MachineEffect;
   /** Returns the message that reports the injection. The default is built from `past`, as in "n2 was killed". */
   formatInjection?(nodes: string, values: P): string;
-  /**
-   * Returns the message that reports the healing. The message must be true even if a similar fault remains
-   * active. Default: "n2 is back".
-   */
-  formatHealing?(nodes: string): string;
 };
 
 export type MachineEffect = {
@@ -108,6 +103,4 @@ export type ClusterFaultDescriptor = {
   readonly title: string;
   /** The message shown when the fault is injected. */
   readonly story: string;
-  /** The message shown when the fault is healed. */
-  readonly healed: string;
 };

@@ -8,5 +8,4 @@ export const discovery: ClusterFaultDescriptor = {
   mark: 'the discovery service is down',
   title: 'discovery service down',
   story: 'the discovery service was taken down',
-  healed: 'the discovery service is back',
 };

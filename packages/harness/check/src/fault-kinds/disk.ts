@@ -46,7 +46,6 @@ export const disk: NodeFaultDescriptor<Disk> = {
   formatLabel: (values) => `disk ${listAmounts(values).join(', ')}`,
   formatInjection: (nodes, values) =>
     `the disk of ${nodes} was made ${listAmounts(values).join(' and ')}`,
-  formatHealing: (nodes) => `the disk fault of ${nodes} is healed`,
 };
 
 function listAmounts({ delayMs = 0, full, error }: Disk): readonly string[] {

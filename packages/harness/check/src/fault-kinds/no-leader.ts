@@ -10,5 +10,4 @@ export const noLeader: ClusterFaultDescriptor & { readonly help: string } = {
   mark: 'no leader',
   title: 'leader election blocked',
   story: 'the members were prevented from electing a leader',
-  healed: 'the members can elect a leader again',
 };

@@ -46,16 +46,16 @@ export function describeInjection(spec: Fault): string {
   return `${describeLink(spec)} was ${linkFaults[spec.kind].past}${formatPublishedSuffix(spec)}`;
 }
 
-/** Returns a sentence such as "n2 is back" or "the link between n1 and n3 is healed". */
+/**
+ * Returns a sentence such as "the kill fault of n2 is healed". It claims no recovery, because the node may
+ * still fail to boot, and another fault may remain.
+ */
 export function describeHealing(spec: Fault): string {
   if ('node' in spec) {
-    const names = getAffectedNodes(spec);
-    if (spec.unit !== undefined)
-      return `${formatNodeTarget(spec, formatList(names))} is no longer paused`;
-    const text = nodeFaults[spec.kind].formatHealing?.(formatList(names));
-    return text ?? `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} back`;
+    const target = formatNodeTarget(spec, formatList(getAffectedNodes(spec)));
+    return `the ${spec.kind} fault of ${target} is healed`;
   }
-  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
+  if (!('links' in spec)) return `the ${spec.kind} fault is healed`;
   return `${describeLink(spec)} is healed`;
 }
 

@@ -5,7 +5,6 @@ import type { Fault } from '@corral/check';
 import { describe, expect, it, vi } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
 import { formatEventTitle } from '../../../src/model/events/describe-event.js';
-import { describeHealing } from '../../../src/model/events/describe-fault.js';
 import type { ClusterEventData } from '../../../src/model/events/events.js';
 import type { RealEtcd } from '../../../src/model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
@@ -99,13 +98,6 @@ describe('disk and clock faults', () => {
     await controller.heal({ id: 1 });
 
     expect(node('n1').machine.rule.clockOffsetMs).toBe(-7);
-  });
-
-  it.each<Fault>([
-    { kind: 'clock', node: 'n1', offsetMs: 1 },
-    { kind: 'disk', node: 'n1', full: true },
-  ])('describe a healed $kind fault without claiming that no other remains', (spec) => {
-    expect(describeHealing(spec)).toBe(`the ${spec.kind} fault of n1 is healed`);
   });
 
   it('last across a kill and a restart, and do not end a kill', async () => {
