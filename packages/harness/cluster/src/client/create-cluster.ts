@@ -25,7 +25,7 @@ import { checkReplacements } from '../model/installation/replacement-code.js';
 
 /** Creates a new cluster and boots it. Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
-  const { home, signal, keepOnFailure = false, onProgress = () => undefined } = options;
+  const { home, onProgress = () => undefined } = options;
   const spec = await withValidators(
     withDefaultRuntime(await withComposeProject(options.spec, options)),
   );
@@ -45,16 +45,28 @@ export async function createCluster(options: UpOptions): Promise<void> {
   checkReplacements(spec.replace);
   await checkPorts(home, spec);
   const data = await DataImport.read(spec, onProgress);
+  await startNewDaemon(state, { ...options, spec }, data);
+  await bootNewCluster(state, { ...options, spec });
+}
+
+/** Chooses the cluster's plan, creates its state directory, and starts its daemon. Throws ClusterError. */
+async function startNewDaemon(
+  state: ClusterState,
+  options: UpOptions,
+  data: DataImport | undefined,
+): Promise<void> {
+  const { spec, signal } = options;
   const provider = createProvider(spec, options.environment);
   try {
     const plan = withProjectIdentity({
-      ...(await preparePlan(provider, { ...options, spec, signal })),
+      ...(await preparePlan(provider, { ...options, signal })),
       bootDir: tryOrUndefined(() => realpathSync(options.bootDir ?? '.')),
     });
     const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
     if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
       state.rejectForeignDir('create');
-      throw clusterExistsError(spec, state.readPlan(), await daemon.isClusterRunning());
+      const isRunning = await new DaemonClient(state).isClusterRunning();
+      throw clusterExistsError(spec, state.readPlan(), isRunning);
     }
     try {
       await data?.copyTo(state);
@@ -69,6 +81,13 @@ export async function createCluster(options: UpOptions): Promise<void> {
   } finally {
     provider.release?.();
   }
+}
+
+async function bootNewCluster(
+  state: ClusterState,
+  { spec, signal, keepOnFailure = false, onProgress = () => undefined }: UpOptions,
+): Promise<void> {
+  const daemon = new DaemonClient(state);
   try {
     await daemon.boot(onProgress, signal, keepOnFailure);
   } catch (error) {
