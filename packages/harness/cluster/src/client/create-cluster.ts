@@ -7,8 +7,11 @@ import { parsePublishRule } from '../model/plan/rule-syntax.js';
 import { checkSpec } from '../model/planner/check-spec.js';
 import { clusterExistsError } from '../model/planner/differences.js';
 import { checkPlan, preparePlan } from '../model/planner/prepare-plan.js';
+import type { PlanOptions } from '../model/planner/prepare-plan.js';
 import { suggestUp } from '../model/planner/up-command.js';
-import type { UpOptions } from '../model/planner/up-options.js';
+import type { Progress, UpOptions } from '../model/planner/up-options.js';
+import { findTakenAddresses } from '../model/runtime/address-conflict.js';
+import type { TakenAddresses } from '../model/runtime/address-conflict.js';
 import { ClusterState, readPlans } from '../model/state/cluster-state.js';
 import { checkHome } from '../model/state/directory-errors.js';
 import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
@@ -22,6 +25,9 @@ import { installPrograms, withValidators } from './dev/cluster-code.js';
 import { withProjectIdentity } from '../model/cluster-file/project-identity.js';
 import { findListenerOwner } from '../nodes/host/socket-owner.js';
 import { checkReplacements } from '../model/installation/replacement-code.js';
+
+/** Limits the plans of one boot, because an engine may refuse every subnet for a reason that lasts. */
+const attemptsMax = 10;
 
 /** Creates a new cluster and boots it. Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
@@ -45,21 +51,48 @@ export async function createCluster(options: UpOptions): Promise<void> {
   checkReplacements(spec.replace);
   await checkPorts(home, spec);
   const data = await DataImport.read(spec, onProgress);
-  await startNewDaemon(state, { ...options, spec }, data);
-  await bootNewCluster(state, { ...options, spec });
+  const report = skipRepeatedWarnings(onProgress);
+  const taken: TakenAddresses[] = [];
+  for (;;) {
+    const isFirst = taken.length === 0;
+    const onPlanProgress = (progress: Progress): void => {
+      if (isFirst || progress.kind === 'warning') report(progress);
+    };
+    await startNewDaemon(state, { ...options, spec, taken, onProgress: onPlanProgress }, data);
+    try {
+      await bootNewCluster(state, { ...options, spec });
+      return;
+    } catch (error) {
+      const addresses = findTakenAddresses(error);
+      if (addresses === undefined) throw error;
+      taken.push(addresses);
+      if (taken.length === attemptsMax) throw error;
+    }
+  }
+}
+
+function skipRepeatedWarnings(onProgress: (progress: Progress) => void): typeof onProgress {
+  const texts = new Set<string>();
+  return (progress) => {
+    if (progress.kind === 'warning') {
+      if (texts.has(progress.text)) return;
+      texts.add(progress.text);
+    }
+    onProgress(progress);
+  };
 }
 
 /** Chooses the cluster's plan, creates its state directory, and starts its daemon. Throws ClusterError. */
 async function startNewDaemon(
   state: ClusterState,
-  options: UpOptions,
+  options: PlanOptions,
   data: DataImport | undefined,
 ): Promise<void> {
-  const { spec, signal } = options;
+  const { spec } = options;
   const provider = createProvider(spec, options.environment);
   try {
     const plan = withProjectIdentity({
-      ...(await preparePlan(provider, { ...options, signal })),
+      ...(await preparePlan(provider, options)),
       bootDir: tryOrUndefined(() => realpathSync(options.bootDir ?? '.')),
     });
     const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;

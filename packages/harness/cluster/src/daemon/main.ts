@@ -20,6 +20,7 @@ import {
   tryOrUndefined,
 } from '@corral/kit';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
+import { findTakenAddresses } from '../model/runtime/address-conflict.js';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { Controller } from './controller/controller.js';
 import {
@@ -112,6 +113,8 @@ const boot = new SharedBoot(async (context) => {
     }
     // Do not shut down adopted nodes, which were running before this daemon started.
     if (mode === 'adopt') throw error;
+    // The command plans such a cluster again, and nothing has run that could be inspected.
+    if (isNew && findTakenAddresses(error) !== undefined) keepOnFailure = false;
     if (keepOnFailure && isNew) state.markKept();
     const reason = `the boot failed: ${errorMessage(error)}`;
     await shutDown({ reason, level: 'warn' }, !keepOnFailure, false);

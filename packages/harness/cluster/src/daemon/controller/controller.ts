@@ -1,7 +1,7 @@
 // Boots, resets and shuts down a cluster, and injects and heals its faults. It creates the parts
 // that do the daemon's other jobs, which daemon/main.ts calls directly. All of them reach nodes
 // only through the `NodeRuntime` interface.
-import { errorFields } from '@corral/kit';
+import { ClusterError, errorFields } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/check';
 import { getAffectedNodes, takesDown } from '@corral/check/faults';
 import type { OneShotResult } from '@corral/check/faults';
@@ -24,6 +24,7 @@ import { planAddableRules } from '../../model/planner/node-rules.js';
 import { planToSpec } from '../../model/planner/up-command.js';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { stopDependentsFirst } from '../../model/plan/compose-order.js';
+import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import type { HealTarget, InspectOptions, NodeHandle } from '../../model/runtime/runtime.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
@@ -86,6 +87,7 @@ export class Controller implements ControllerParts {
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.nodes.timings = { total: 0, steps };
+    await this.#claimAddresses(signal);
     await this.#servePorts();
     await this.nodes.publisher.publish();
     await this.upgrades.revertUnverified(this.nodes.list());
@@ -109,6 +111,14 @@ export class Controller implements ControllerParts {
   /** Whether a client has sent data to the cluster. Also true if that cannot be determined. */
   async hasClients(): Promise<boolean> {
     return (await this.options.runtime.clients?.isUsed()) ?? true;
+  }
+
+  async #claimAddresses(signal: AbortSignal): Promise<void> {
+    const { runtime, clock } = this.options;
+    if (runtime.claimAddresses === undefined) return;
+    await withBootTimeout(clock, runtime.claimAddresses(), "the cluster's network", signal);
+    if (this.lifecycle.isShuttingDown)
+      throw new ClusterError('E_FAILED', 'the cluster was shut down before its nodes started');
   }
 
   async #servePorts(): Promise<void> {

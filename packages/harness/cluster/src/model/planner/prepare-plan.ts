@@ -2,11 +2,14 @@
 import { ClusterError, unbracketHost, systemClock } from '@corral/kit';
 import { checkCentralNodes } from './check-central-nodes.js';
 import type { UpOptions } from './up-options.js';
+import type { TakenAddresses } from '../runtime/address-conflict.js';
 import type { ClusterProvider } from '../runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import { ClusterState } from '../state/cluster-state.js';
 import { nodeUrls } from '../store-settings/store-urls.js';
 import { findExistingDir } from '../status/disk-check.js';
+
+export type PlanOptions = UpOptions & { readonly taken: readonly TakenAddresses[] };
 
 /**
  * Prepares the runtime, chooses a plan, and checks that the host can run it. Throws ClusterError, or the abort
@@ -21,12 +24,13 @@ export async function preparePlan(
     signal,
     pull,
     isTemporary = false,
-  }: Omit<UpOptions, 'signal'> & WithSignal,
+    taken,
+  }: PlanOptions,
 ): Promise<ClusterPlan> {
   // Tests and `up --dev` often run edited sources, which must not become the user's `latest` image.
   const setsLatest = !isTemporary && spec.devCodeDir === undefined;
   await provider.prepare(home, spec, onProgress, { signal, pull, setsLatest });
-  const { plan, warnings } = await provider.choose(home, spec);
+  const { plan, warnings } = await provider.choose(home, spec, taken);
   for (const { text } of warnings) onProgress({ kind: 'warning', text });
   const startedAt = systemClock.now();
   onProgress({ kind: 'step', name: 'preflight', state: 'started' });
@@ -36,8 +40,6 @@ export async function preparePlan(
   signal?.throwIfAborted();
   return plan;
 }
-
-type WithSignal = { readonly signal: AbortSignal | undefined };
 
 /**
  * Checks `spec` before an existing cluster is replaced, or as a dry run. Returns the same warnings

@@ -3,6 +3,7 @@
 import type { Step } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import type { ClusterState } from '../state/cluster-state.js';
+import type { TakenAddresses } from './address-conflict.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -27,9 +28,10 @@ export type SystemImageOptions = PrepareOptions & {
 export interface ClusterProvider {
   /**
    * Chooses free addresses and ports, and returns a plan that uses them. If the provider has
-   * `release`, the addresses are reserved until it is called. Throws ClusterError.
+   * `release`, the addresses are reserved until it is called. Otherwise the boot may find them taken, and
+   * the next call gets them in `taken`. Throws ClusterError.
    */
-  choose(home: string, spec: ClusterSpec): Promise<ChosenPlan>;
+  choose(home: string, spec: ClusterSpec, taken?: readonly TakenAddresses[]): Promise<ChosenPlan>;
   /**
    * Releases the addresses that `choose` reserved. Call it once the daemon is running or the boot
    * has been abandoned. Absent if `choose` reserves nothing.

@@ -313,6 +313,11 @@ export interface NodeRuntime {
    * published ports.
    */
   allocate(node: NodePlan): Promise<NodePlan>;
+  /**
+   * Takes the plan's addresses before the first boot binds a port. Throws a ClusterError for `findTakenAddresses`
+   * if they are no longer free. Absent if the provider has reserved them.
+   */
+  claimAddresses?(): Promise<void>;
   /** Creates the handle of a node, without starting the node. */
   create(node: NodePlan): NodeHandle;
   /** Stops a node and deletes all its resources. */

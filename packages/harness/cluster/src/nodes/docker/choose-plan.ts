@@ -6,6 +6,7 @@ import { ClusterError, tryOrUndefined } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
+import type { TakenAddresses } from '../../model/runtime/address-conflict.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkCgroups } from './engine/cgroups.js';
@@ -33,21 +34,32 @@ export async function chooseDockerPlan(
   home: string,
   spec: ClusterSpec,
   plans: readonly ClusterPlan[],
-  etcd?: RealEtcd,
+  {
+    etcd,
+    taken = [],
+  }: { readonly etcd?: RealEtcd | undefined; readonly taken?: readonly TakenAddresses[] } = {},
 ): Promise<ChosenPlan> {
   const [engineNetworks, hostNetworks] = await Promise.all([
     listEngineNetworks(engine, { home, name: spec.name }),
     listHostNetworks(),
   ]);
   const otherPlans = plans.filter(({ name }) => name !== spec.name);
-  const numbers = candidateClusterNumbers(`${home}/${spec.name}`).filter((candidate) =>
-    otherPlans.every((other) => other.number !== candidate),
+  // Each attempt has its own order, so that two clusters that have both given up a number do not meet again.
+  const seed = [home, spec.name, ...taken.map(({ number }) => number)].join('/');
+  const numbers = candidateClusterNumbers(seed).filter((candidate) =>
+    [...otherPlans, ...taken].every((other) => other.number !== candidate),
   );
   const {
     number,
     subnet,
     warnings: subnetWarnings,
-  } = chooseSubnet(spec, { numbers, engineNetworks, hostNetworks, otherPlans });
+  } = chooseSubnet(spec, {
+    numbers,
+    engineNetworks,
+    hostNetworks,
+    otherPlans,
+    refusedSubnets: taken.flatMap(({ subnet }) => subnet ?? []),
+  });
   const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
   const commonInputs = await choosePlanInputs(
     firstContainerPort(number),

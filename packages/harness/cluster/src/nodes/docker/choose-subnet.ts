@@ -26,6 +26,8 @@ type SubnetInputs = {
    * `docker network prune`.
    */
   readonly otherPlans: readonly Pick<ClusterPlan, 'name' | 'runtime' | 'number' | 'subnet'>[];
+  /** The subnets that Docker refused in this boot. It does not list a network while it creates or removes it. */
+  readonly refusedSubnets?: readonly string[];
 };
 
 type ChosenSubnet = {
@@ -70,6 +72,10 @@ export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenS
       })),
     ),
     ...listReservedRanges(inputs),
+    ...parseSubnets(inputs.refusedSubnets ?? []).map((range) => ({
+      range,
+      description: `a range that Docker has refused (${formatSubnet(range)})`,
+    })),
     ...listFlannelRanges(spec),
   ];
   const findBlocker = ({ range }: Candidate): string | undefined => {

@@ -11,6 +11,7 @@ import {
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
+import type { TakenAddresses } from '../../model/runtime/address-conflict.js';
 import type {
   ChosenPlan,
   ClusterProvider,
@@ -35,7 +36,11 @@ export class DockerProvider implements ClusterProvider {
     this.#environment = environment;
   }
 
-  async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
+  async choose(
+    home: string,
+    spec: ClusterSpec,
+    taken: readonly TakenAddresses[] = [],
+  ): Promise<ChosenPlan> {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
     if (spec.store === 'etcd' && spec.replace?.['kv-raft'] === undefined && !isLinuxHost())
@@ -71,7 +76,7 @@ export class DockerProvider implements ClusterProvider {
     const obstacle = await explainUnreachableNodes(engine);
     const networkWarnings =
       obstacle === undefined ? [] : [{ text: `a boot from here will fail: ${obstacle}` }];
-    const chosen = await chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
+    const chosen = await chooseDockerPlan(engine, key.home, spec, readPlans(home), { etcd, taken });
     const imageWarnings = await requireHostImages(engine, chosen.plan.loadImage ?? []);
     return { ...chosen, warnings: [...chosen.warnings, ...imageWarnings, ...networkWarnings] };
   }

@@ -42,6 +42,7 @@ import {
   hasClientContainers,
   readMacAddresses,
   reconnectContainers,
+  requireUniqueNumber,
 } from './engine/network.js';
 import { requireReachableNodes } from './engine/reachability.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
@@ -141,6 +142,13 @@ export class DockerRuntime implements NodeRuntime {
       readMacAddresses: () => readMacAddresses(options.engine, options.key),
       hasClientContainers: () => this.hasClientContainers(),
     });
+  }
+
+  async claimAddresses(): Promise<void> {
+    const { engine, key, plan, isNew } = this.#options;
+    if (!isNew) return;
+    await this.#ensureNetwork();
+    await requireUniqueNumber(engine, key, plan);
   }
 
   get clients(): ClientListeners {
@@ -301,8 +309,9 @@ export class DockerRuntime implements NodeRuntime {
   async close(remove: boolean): Promise<void> {
     this.#events?.close();
     await this.#clientProxies.close();
-    // Wait for containers that are being created. Otherwise they could appear after the cleanup has
-    // finished.
+    // Wait for the network and the containers that are being created. Otherwise they could appear after the
+    // cleanup has finished.
+    await this.#network?.catch(() => undefined);
     await Promise.all([...this.#nodes.values()].map((node) => node.abortStart()));
     await this.#imageSharer.close();
     await this.#discovery.waitForCreation();
@@ -349,8 +358,6 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   async #startDiscovery(waitsForDebugger = false): Promise<void> {
-    // Creating the network is slow, so start it now and prepare the rest in parallel.
-    this.#ensureNetwork().catch(() => undefined);
     await this.#discovery.start({ waitsForDebugger });
     this.#isDiscoveryUp = true;
   }

@@ -8,6 +8,7 @@ import type { Engine } from '@corral/images/engine';
 import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { parseSubnets } from '../../../model/plan/subnet-option.js';
+import type { TakenAddresses } from '../../../model/runtime/address-conflict.js';
 import {
   belongsToCluster,
   planFromLabels,
@@ -57,16 +58,38 @@ export async function ensureNetwork(
       },
     });
   } catch (error) {
-    await rejectClaimedSubnet(engine, key, subnet);
-    throw new ClusterError(
-      'E_FAILED',
-      `cannot create the network ${subnet}: ${engineErrorMessage(error)}`,
-      {
-        cause: error,
-        remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
-      },
-    );
+    const takenAddresses: TakenAddresses = { number: plan.number, subnet };
+    await rejectClaimedSubnet(engine, key, takenAddresses);
+    const reason = engineErrorMessage(error);
+    throw new ClusterError('E_FAILED', `cannot create the network ${subnet}: ${reason}`, {
+      cause: error,
+      // Docker says that the ranges overlap, and Podman that the subnet is already used.
+      details: /overlap|already used/.test(reason) ? { takenAddresses } : {},
+      remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
+    });
   }
+}
+
+/**
+ * Throws ClusterError E_FAILED if another cluster has the same number, and so the same ports. Docker only
+ * prevents that if the subnets are the same too. Call this once the cluster's own network exists, so that at
+ * least one of two concurrent boots sees the other.
+ */
+export async function requireUniqueNumber(
+  engine: Engine,
+  key: ClusterKey,
+  { number }: ClusterPlan,
+): Promise<void> {
+  const other = (await listEngineNetworks(engine, key)).find(
+    ({ clusterNumber, isReplaced }) => clusterNumber === number && !isReplaced,
+  );
+  if (other === undefined) return;
+  const takenAddresses: TakenAddresses = { number };
+  throw new ClusterError(
+    'E_FAILED',
+    `the ports of "${key.name}" belong to the cluster of the Docker network ${other.name}`,
+    { details: { takenAddresses }, remedies: ['docker network ls  # shows the existing networks'] },
+  );
 }
 
 /**
@@ -98,14 +121,15 @@ export async function reconnectContainers({ docker }: Engine, key: ClusterKey): 
 }
 
 /**
- * Throws ClusterError E_FAILED if the network of another cluster has `subnet`. A cluster in another Corral
+ * Throws ClusterError E_FAILED if the network of another cluster has the subnet. A cluster in another Corral
  * home can take the subnet after `docker network prune` has removed a stopped cluster's network.
  */
 async function rejectClaimedSubnet(
   { docker }: Engine,
   key: ClusterKey,
-  subnet: string,
+  takenAddresses: TakenAddresses,
 ): Promise<void> {
+  const { subnet } = takenAddresses;
   const networks = await docker.listNetworks().catch(() => []);
   const network = networks.find(({ IPAM }) =>
     IPAM?.Config?.some((config) => config.Subnet === subnet),
@@ -117,7 +141,7 @@ async function rejectClaimedSubnet(
     'E_FAILED',
     `cannot create the network ${subnet}: it is in use by the cluster "${name}" in ${home}`,
     {
-      details: { otherCluster: name, otherHome: home },
+      details: { otherCluster: name, otherHome: home, takenAddresses },
       remedies: [
         `CORRAL_HOME=${shellQuote(home)} corral stop ${shellQuote(name)} && docker network rm ${shellQuote(network.Name)}  # keeps its data`,
       ],
