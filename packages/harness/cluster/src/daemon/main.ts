@@ -20,7 +20,7 @@ import {
   tryOrUndefined,
 } from '@corral/kit';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
-import { findTakenAddresses } from '../model/runtime/address-conflict.js';
+import { findTakenAddresses } from '../model/runtime/taken-addresses.js';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { Controller } from './controller/controller.js';
 import {
@@ -101,6 +101,7 @@ const ready: PromiseWithResolvers<void> = Promise.withResolvers();
 const boot = new SharedBoot(async (context) => {
   bootCallerSignal = context.signal;
   try {
+    if (mode === 'up') await controller.claimAddresses(context.signal);
     await controller.boot((event) => context.emit(event), context.signal);
     context.signal.throwIfAborted();
     state.markVerified();
@@ -113,7 +114,7 @@ const boot = new SharedBoot(async (context) => {
     }
     // Do not shut down adopted nodes, which were running before this daemon started.
     if (mode === 'adopt') throw error;
-    // The command plans such a cluster again, and nothing has run that could be inspected.
+    // Such a cluster could not start on its addresses, and has run nothing that could be inspected.
     if (isNew && findTakenAddresses(error) !== undefined) keepOnFailure = false;
     if (keepOnFailure && isNew) state.markKept();
     const reason = `the boot failed: ${errorMessage(error)}`;

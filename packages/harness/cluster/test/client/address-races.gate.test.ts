@@ -24,6 +24,8 @@ type NetworkRequest = {
 
 const containers = await detectContainerSupport();
 const overlapMessage = 'Pool overlaps with other one on this address space';
+/** The clusters of other test files do not take subnets from this range. */
+const unsharedRange = '172.29.64.0/19';
 
 /** Each cluster is removed after the test, before its home is. */
 function up(
@@ -105,17 +107,25 @@ describe.runIf(containers)('a new container cluster', { timeout: 120_000 }, () =
   it.for([
     ['in the same home', true, {}, {}],
     ['in another home', false, {}, {}],
-    ['with another subnet', true, { subnet: '172.29.64.0/19' }, { subnet: '172.29.96.0/19' }],
+    ['with another subnet', true, { subnet: unsharedRange }, { subnet: '172.29.96.0/19' }],
   ] as const)(
     'boots together with a cluster that prefers the same number, %s',
     async ([, sharesHome, spec, rivalSpec]) => {
       const home = createTempDir();
       const rivalHome = sharesHome ? home : createTempDir();
       const name = findRivalName(rivalHome, `${home}/a`);
+      const held: NetworkRequest[] = [];
+      let requestCount = 0;
+      // Hold the first request until the second arrives, so that both clusters plan without the other's network.
+      const environment = await relayToDocker((request) => {
+        held.push(request);
+        requestCount += 1;
+        if (requestCount > 1) for (const { forward } of held.splice(0)) void forward();
+      });
 
       const boots = [
-        up(home, { ...spec, name: 'a' }),
-        up(rivalHome, { ...rivalSpec, name }),
+        up(home, { ...spec, name: 'a' }, { environment }),
+        up(rivalHome, { ...rivalSpec, name }, { environment }),
       ] as const;
       await Promise.allSettled(boots);
 
@@ -170,31 +180,38 @@ describe.runIf(containers)('a new container cluster', { timeout: 120_000 }, () =
       const { subnets, environment } = await refuseNetworks(Infinity, message);
       const home = createTempDir();
 
-      await expect(up(home, { name: 'a' }, { environment })).rejects.toThrow(message);
+      await expect(up(home, { name: 'a', subnet: unsharedRange }, { environment })).rejects.toThrow(
+        message,
+      );
 
       expect(new Set(subnets).size).toBe(count);
       expect(new ClusterState(home, 'a').exists).toBe(false);
     },
   );
 
-  it.for(['its boot is canceled', 'it is removed'] as const)(
-    'leaves nothing behind if %s while Docker creates its network',
-    async (cause) => {
+  it.for([
+    ['canceled', 'creates'],
+    ['removed', 'creates'],
+    ['removed', 'refuses'],
+  ] as const)(
+    'leaves nothing behind if it is %s while Docker %s its network',
+    async ([cause, answer]) => {
       const requested = Promise.withResolvers<NetworkRequest>();
-      const environment = await relayToDocker(requested.resolve);
+      let onNetwork: (request: NetworkRequest) => void = requested.resolve;
+      const environment = await relayToDocker((request) => onNetwork(request));
       const home = createTempDir();
       const abort = new AbortController();
       const boot = up(home, { name: 'a' }, { environment, signal: abort.signal });
-      const failed = expect(boot).rejects.toThrow(
-        cause === 'it is removed' ? 'shut down' : 'cancelled',
-      );
-      const { forward } = await requested.promise;
+      const failed = expect(boot).rejects.toThrow(cause === 'removed' ? 'shut down' : 'cancelled');
+      const { forward, refuse } = await requested.promise;
+      onNetwork = (request) => void request.forward();
 
-      const removed = cause === 'it is removed' && new Cluster(home, 'a', environment).down();
-      if (cause === 'its boot is canceled') abort.abort();
+      const removed = cause === 'removed' && new Cluster(home, 'a', environment).down();
+      if (cause === 'canceled') abort.abort();
       const state = new ClusterState(home, 'a');
       await expect.poll(() => isShuttingDown(state), { timeout: 60_000 }).toBe(true);
-      await Promise.all([forward(), removed, failed]);
+      if (answer === 'refuses') refuse(overlapMessage);
+      await Promise.all([answer === 'creates' && forward(), removed, failed]);
 
       const resources = await listResources(containers!.engine, homeFilter(home));
       expect(Object.values(resources).flat()).toEqual([]);

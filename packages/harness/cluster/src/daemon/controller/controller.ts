@@ -83,11 +83,23 @@ export class Controller implements ControllerParts {
     });
   }
 
+  /** Takes the addresses of a cluster that has just been planned. Throws ClusterError. */
+  async claimAddresses(signal: AbortSignal): Promise<void> {
+    const { runtime, clock } = this.options;
+    if (runtime.claimAddresses === undefined) return;
+    await withBootTimeout(clock, runtime.claimAddresses(), "the cluster's network", signal).finally(
+      () => {
+        // This also replaces the error of a failed claim, after which the command would create the cluster again.
+        if (this.lifecycle.isShuttingDown)
+          throw new ClusterError('E_FAILED', 'the cluster was shut down before its nodes started');
+      },
+    );
+  }
+
   /** Boots the cluster, and sends progress events and warnings to `emit`. Rejects with ClusterError. */
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.nodes.timings = { total: 0, steps };
-    await this.#claimAddresses(signal);
     await this.#servePorts();
     await this.nodes.publisher.publish();
     await this.upgrades.revertUnverified(this.nodes.list());
@@ -111,14 +123,6 @@ export class Controller implements ControllerParts {
   /** Whether a client has sent data to the cluster. Also true if that cannot be determined. */
   async hasClients(): Promise<boolean> {
     return (await this.options.runtime.clients?.isUsed()) ?? true;
-  }
-
-  async #claimAddresses(signal: AbortSignal): Promise<void> {
-    const { runtime, clock } = this.options;
-    if (runtime.claimAddresses === undefined) return;
-    await withBootTimeout(clock, runtime.claimAddresses(), "the cluster's network", signal);
-    if (this.lifecycle.isShuttingDown)
-      throw new ClusterError('E_FAILED', 'the cluster was shut down before its nodes started');
   }
 
   async #servePorts(): Promise<void> {

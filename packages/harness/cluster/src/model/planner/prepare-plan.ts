@@ -2,7 +2,7 @@
 import { ClusterError, unbracketHost, systemClock } from '@corral/kit';
 import { checkCentralNodes } from './check-central-nodes.js';
 import type { UpOptions } from './up-options.js';
-import type { TakenAddresses } from '../runtime/address-conflict.js';
+import type { TakenAddresses } from '../runtime/taken-addresses.js';
 import type { ClusterProvider } from '../runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import { ClusterState } from '../state/cluster-state.js';

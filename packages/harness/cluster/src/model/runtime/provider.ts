@@ -3,7 +3,7 @@
 import type { Step } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
 import type { ClusterState } from '../state/cluster-state.js';
-import type { TakenAddresses } from './address-conflict.js';
+import type { TakenAddresses } from './taken-addresses.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -6,7 +6,7 @@ import { ClusterError, tryOrUndefined } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
-import type { TakenAddresses } from '../../model/runtime/address-conflict.js';
+import type { TakenAddresses } from '../../model/runtime/taken-addresses.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkCgroups } from './engine/cgroups.js';

@@ -11,7 +11,7 @@ import {
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
-import type { TakenAddresses } from '../../model/runtime/address-conflict.js';
+import type { TakenAddresses } from '../../model/runtime/taken-addresses.js';
 import type {
   ChosenPlan,
   ClusterProvider,

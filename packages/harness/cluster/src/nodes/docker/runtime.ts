@@ -145,8 +145,7 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   async claimAddresses(): Promise<void> {
-    const { engine, key, plan, isNew } = this.#options;
-    if (!isNew) return;
+    const { engine, key, plan } = this.#options;
     await this.#ensureNetwork();
     await requireUniqueNumber(engine, key, plan);
   }

@@ -5,7 +5,7 @@ import type { EngineInfo } from '@corral/images';
 import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
-import { planAddedNode } from '../../../src/model/planner/plan.js';
+import { candidateClusterNumbers, planAddedNode } from '../../../src/model/planner/plan.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { chooseDockerPlan } from '../../../src/nodes/docker/choose-plan.js';
 import { DockerRuntime } from '../../../src/nodes/docker/runtime.js';
@@ -105,4 +105,32 @@ it('gives an added node no port of a stopped cluster', async () => {
   new ClusterState(home, 'stopped').createPlan(testPlan({ name: 'stopped' }, { discoveryPort }), 1);
 
   expect(await allocate()).not.toContain(discoveryPort);
+});
+
+describe('a plan after addresses were taken', () => {
+  const home = '/nonexistent';
+  async function chooseNumber(name: string, numbers: readonly number[]): Promise<number> {
+    const spec = { name, central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
+    const taken = numbers.map((number) => ({ number }));
+    const chosen = chooseDockerPlan(createEngine({}), home, { ...spec, runtime: 'docker' }, [], {
+      taken,
+    });
+    return (await chosen).plan.number;
+  }
+
+  it('has none of their numbers', async () => {
+    const others = candidateClusterNumbers('x').filter((number) => number !== 7);
+
+    expect(await chooseNumber('x', others)).toBe(7);
+  });
+
+  it('differs between two clusters that have both given up the same number', async () => {
+    const [number = 0] = candidateClusterNumbers(`${home}/a`);
+    const rival = Array.from({ length: 5_000 }, (_, i) => `b${i}`).find(
+      (name) => candidateClusterNumbers(`${home}/${name}`)[0] === number,
+    );
+
+    expect(await chooseNumber(rival!, [])).toBe(await chooseNumber('a', []));
+    expect(await chooseNumber(rival!, [number])).not.toBe(await chooseNumber('a', [number]));
+  });
 });

@@ -8,7 +8,7 @@ import type { Engine } from '@corral/images/engine';
 import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { parseSubnets } from '../../../model/plan/subnet-option.js';
-import type { TakenAddresses } from '../../../model/runtime/address-conflict.js';
+import type { TakenAddresses } from '../../../model/runtime/taken-addresses.js';
 import {
   belongsToCluster,
   planFromLabels,
